@@ -25,6 +25,8 @@ pub struct ReceivingNode<'a> {
     pub working_dir: &'a Path,
     /// Whether the request arrived at a controller listener, which accepts the configs of every node.
     pub is_controller: bool,
+    /// How many replica fetchers it uses for each leader.
+    pub fetcher_count: u32,
 }
 
 /// The change of one key.
@@ -99,7 +101,8 @@ impl ReceivingNode<'_> {
         if !applies_here {
             return Ok(());
         }
-        validate_change_for_node(change.name, change.value, &self.configs).map_err(invalid_request)
+        validate_change_for_node(change.name, change.value, &self.configs, self.fetcher_count)
+            .map_err(invalid_request)
     }
 
     /// A controller only uncordons, which a broker that is down cannot do itself.

@@ -61,6 +61,7 @@ pub(crate) use fetch_params::{
     FetchParams, FollowerId, IsolationLevel, PartitionFetch, ReadConditions, TopicKey,
 };
 pub(crate) use fetch_session::{Activity, FetchContext, PartitionResult, SessionRequest, SessionResponse};
+pub(crate) use fetcher::fetchers_per_leader;
 pub(crate) use partition::{Acks, LeaderAppend, Partition, PartitionError};
 pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST, LATEST_TIERED, connect_to_broker};
 pub(crate) use purgatory::{FetchWaiter, WaiterList};

@@ -11,7 +11,7 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::harness::broker::{Broker, Kind};
+use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::context::Context;
 use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
@@ -92,7 +92,12 @@ pub fn run(context: &Context) -> Result<Tally> {
 
     let mut checks = Checks::new();
     let kafka = Broker::start(context, Kind::Kafka, &SETTINGS)?;
-    let other = Broker::start(context, context.broker_kind(), &SETTINGS)?;
+
+    // With more threads, Ottla has more replica fetchers than Kafka, and so accepts a higher `num.replica.fetchers`.
+    let mut volume = Volume::formatted(context, context.broker_kind(), &SETTINGS)?;
+    volume.add_ottla_option("--worker-threads=2");
+    let other = volume.start(context, context.broker_kind())?;
+
     check(context, &requests, [addresses(&kafka), addresses(&other)], &mut checks)?;
     checks.check("the broker's log", other.stop(&[]).map(drop));
     Ok(checks.tally())

@@ -85,6 +85,7 @@ pub(crate) fn validate_change_for_node(
     name: &str,
     value: &str,
     configs: &NodeConfigs<'_>,
+    fetcher_count: u32,
 ) -> Result<(), String> {
     let Ok(number) = value.trim().parse::<i64>() else { return Ok(()) };
     let reject = |reason: &str| Err(format!("invalid value '{value}' for {name}: {reason}"));
@@ -94,8 +95,13 @@ pub(crate) fn validate_change_for_node(
         || !configs.broker_value(broker_settings::MAX_CONNECTIONS_PER_IP_OVERRIDES).is_empty();
 
     match name {
-        // The number in use then follows each broker's worker threads, so the default is not the current value.
-        "num.replica.fetchers" if !configs.is_set(broker_settings::NUM_REPLICA_FETCHERS) => {}
+        // The number in use then follows the worker threads. There is no lower limit, because a client that reads
+        // Kafka's default of 1 may set 1 or 2.
+        "num.replica.fetchers" if !configs.is_set(broker_settings::NUM_REPLICA_FETCHERS) => {
+            if number > i64::from(fetcher_count) * 2 {
+                return reject(&format!("must be at most twice the number in use, {fetcher_count}"));
+            }
+        }
         _ if THREAD_POOLS.contains(&name) => {
             let current = current(name);
             if number != current && (number < 1 || number < current / 2 || number > current * 2) {

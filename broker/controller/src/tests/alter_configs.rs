@@ -31,8 +31,13 @@ impl World {
 
     fn alter_through_broker(&mut self, change: &AlterConfigsResource) -> ErrorCode {
         let configs = self.context().configs();
-        let broker =
-            ReceivingNode { configs, log_dirs: &[], working_dir: "/".as_ref(), is_controller: false };
+        let broker = ReceivingNode {
+            configs,
+            log_dirs: &[],
+            working_dir: "/".as_ref(),
+            is_controller: false,
+            fetcher_count: 1,
+        };
 
         match broker.refusal(
             change.resource_type,

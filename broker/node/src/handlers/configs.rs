@@ -25,6 +25,7 @@ use super::response_size::{COPY_COUNT, REPEAT_COUNT_MAX, RESULT_BYTES, at_most};
 use super::{Call, loggers, privileged_users};
 use crate::config::ListenerRole;
 use crate::context::NodeContext;
+use crate::replicas::fetchers_per_leader;
 
 /// The first ListConfigResources that asks for other kinds than client metrics.
 const LIST_BY_TYPE_VERSION: i16 = 1;
@@ -357,6 +358,7 @@ impl<E: Env> Call<E> {
             log_dirs: &self.node().config.log_dirs,
             working_dir: &self.node().config.working_dir,
             is_controller: self.peer.listener.role == ListenerRole::Controller,
+            fetcher_count: fetchers_per_leader(self.node(), &image),
         };
         node.refusal(resource_type, name, changes.iter().map(ConfigChange::from))
     }

@@ -44,6 +44,7 @@ use crate::raft::MetadataCache;
 use failures::FetchFailures;
 use rounds::Rounds;
 
+pub(crate) use division::fetchers_per_leader;
 pub(super) use lag::Lag;
 
 /// A partition's first backoff, which doubles up to `replica.fetch.backoff.ms`. It is short because the new leader
@@ -157,7 +158,7 @@ impl<E: Env> FetcherManager<E> {
 
     /// Replaces all fetchers if their count per leader has changed.
     pub(super) fn resize(self: &Arc<Self>, image: &MetadataImage) {
-        let count = division::count_per_leader(&self.node, image);
+        let count = fetchers_per_leader(&self.node, image);
 
         let mut generation = self.generation.lock();
         if generation.count_per_leader == count {

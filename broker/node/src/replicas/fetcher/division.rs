@@ -17,7 +17,7 @@ const DEFAULT_TOTAL_MAX: u32 = 16;
 /// 2^32 divided by the golden ratio.
 const GOLDEN_STEP: u32 = 0x9E37_79B9;
 
-pub(super) fn count_per_leader<E: Env>(node: &NodeContext<E>, image: &MetadataImage) -> u32 {
+pub(crate) fn fetchers_per_leader<E: Env>(node: &NodeContext<E>, image: &MetadataImage) -> u32 {
     let configs = node.configs(image);
     if configs.is_set(NUM_REPLICA_FETCHERS) {
         return configs.broker_value(NUM_REPLICA_FETCHERS).clamp(1, FETCHER_COUNT_MAX).unsigned_abs();

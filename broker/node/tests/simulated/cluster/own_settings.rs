@@ -27,7 +27,10 @@ fn with_nodes(test: impl AsyncFnOnce(&Client<SimEnv>, &Client<SimEnv>)) {
             broker.static_voters.clear();
             broker.log_dirs = vec![dir.into()];
             broker.bootstrap_controllers = vec![ControllerAddress { host: name(1), port: 9093 }];
-            broker.static_config.insert("num.replica.fetchers".to_owned(), "8".to_owned());
+            broker.worker_count = 8;
+            if node == 2 {
+                broker.static_config.insert("num.replica.fetchers".to_owned(), "8".to_owned());
+            }
             broker.partition_count_default = (node == 3).then_some(7);
             format_at(&[dir], host, node, &[]).await;
             start_with(host, broker);
@@ -54,8 +57,10 @@ fn a_node_validates_its_configs_against_its_own_settings() {
             (brokers, 2, "num.replica.fetchers", "2", ErrorCode::InvalidRequest),
             (brokers, 2, "num.replica.fetchers", "16", ErrorCode::None),
             (brokers, 2, "num.replica.fetchers", "32", ErrorCode::None),
-            (controller, 1, "num.replica.fetchers", "7", ErrorCode::None),
-            (controller, 1, "num.replica.fetchers", "15", ErrorCode::InvalidRequest),
+            // Without the key, eight worker threads give four fetchers, and one gives one.
+            (brokers, 3, "num.replica.fetchers", "9", ErrorCode::InvalidRequest),
+            (brokers, 3, "num.replica.fetchers", "8", ErrorCode::None),
+            (controller, 1, "num.replica.fetchers", "3", ErrorCode::InvalidRequest),
             (brokers, 3, "cordoned.log.dirs", DIR, ErrorCode::InvalidRequest),
             (brokers, 3, "cordoned.log.dirs", "/disk-2", ErrorCode::InvalidRequest),
             (controller, 3, "cordoned.log.dirs", "/disk-3", ErrorCode::InvalidConfig),
