@@ -1,5 +1,6 @@
 //! The commands of `ottla-e2e`, and their options.
 
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -45,6 +46,9 @@ enum Command {
         /// Test the fully optimised programs that are released
         #[arg(long)]
         release: bool,
+        /// How many stages run at once, each in its own network namespace [default: 2 as root, otherwise 1]
+        #[arg(long, short, value_name = "COUNT")]
+        jobs: Option<NonZeroUsize>,
         /// Only list the stages
         #[arg(long)]
         list: bool,
@@ -136,6 +140,9 @@ enum Command {
         #[command(subcommand)]
         command: kubernetes::Command,
     },
+    /// Run one stage beside others; started by `verify`
+    #[command(hide = true)]
+    IsolatedStage { name: String, dir: PathBuf },
     /// Clean up after a run when it exits; started by every run
     #[command(hide = true)]
     Guard,
@@ -182,7 +189,7 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             stages::list();
             Ok(true)
         }
-        Command::Verify { stages, all, skip, full, soak, release, broker, .. } => {
+        Command::Verify { stages, all, skip, full, soak, release, jobs, broker, .. } => {
             let stages = stages::select(&stages, all || full || soak, &skip)?;
             let depth = match (soak, full) {
                 (true, _) => Depth::Soak,
@@ -192,12 +199,16 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
             let build = if release { Build::Release } else { Build::Dev };
             let context = Context::new(build, programs)?.with_depth(depth).with_broker(broker);
             context.hold_target_directory()?;
-            Ok(stages::verify(&context, &stages))
+            stages::verify(&context, &stages, jobs)
+        }
+        Command::IsolatedStage { name, dir } => {
+            stages::run_isolated(name, &dir)?;
+            Ok(true)
         }
         Command::Bench { stage, .. } if !stage.is_empty() => {
             let stages = stages::select(&stage, false, &[])?;
-            let passed =
-                stages::verify(&Context::new(Build::Release, programs)?.with_depth(Depth::Full), &stages);
+            let context = Context::new(Build::Release, programs)?.with_depth(Depth::Full);
+            let passed = stages::verify(&context, &stages, NonZeroUsize::new(1))?;
             println!("\n{}", timing::table());
             Ok(passed)
         }

@@ -17,6 +17,7 @@ pub mod cross;
 pub mod exactly_once;
 pub mod go;
 pub mod http;
+pub mod isolation;
 pub mod java_driver;
 pub mod kafka;
 pub mod kdc;

@@ -1,4 +1,4 @@
-//! Selects the stages of `cargo verify`, runs them, and prints their results.
+//! Lists and selects the stages of `cargo verify`, which [`run`] then runs.
 //!
 //! The stage `a-name` is the function `run` in `stages/a_name.rs`, and has a row in [`catalog`]. The stages on a
 //! three-node Kubernetes share [`scenarios`].
@@ -92,6 +92,7 @@ mod registry_kubernetes;
 mod released_data;
 mod restores;
 mod rolling_restart;
+mod run;
 mod scenarios;
 mod scripts;
 mod secure;
@@ -122,14 +123,13 @@ mod wheel;
 #[cfg(test)]
 mod workflows;
 
-use std::time::Instant;
-
-use anyhow::{Result, anyhow, bail};
+use anyhow::{Result, bail};
 
 use self::catalog::{Group, STAGES};
+pub use self::run::{run_isolated, verify};
 use crate::harness::context::Context;
 use crate::harness::need::Need;
-use crate::harness::tally::{self, Checks, Tally};
+use crate::harness::tally::Tally;
 
 type Run = fn(&Context) -> Result<Tally>;
 
@@ -139,7 +139,7 @@ pub struct Stage {
     group: Group,
     /// Whether `cargo verify` runs it when no stage is named.
     is_in_gate: bool,
-    /// How long it took on two cores. This is information, not a limit.
+    /// How long it took on two cores. This decides which stages start first, and is no limit.
     seconds: u64,
     about: &'static str,
     needs: &'static [Need],
@@ -168,6 +168,10 @@ impl Stage {
     ) -> Stage {
         Stage { name, group, is_in_gate: false, seconds, about, needs, run }
     }
+
+    fn print_heading(&self) {
+        println!("\n== {} ({}; about {} s)", self.name, self.about, self.seconds);
+    }
 }
 
 /// The named stages in their usual order. Without names: every stage if `all`, else the gate. Those in `skip` are left out.
@@ -181,58 +185,6 @@ pub fn select(names: &[String], all: bool, skip: &[String]) -> Result<Vec<&'stat
         names => names.iter().any(|name| name == stage.name),
     };
     Ok(STAGES.iter().filter(is_selected).filter(|stage| skip.iter().all(|name| name != stage.name)).collect())
-}
-
-/// Runs the stages and prints their results, with the sum as the last line. True when they pass.
-pub fn verify(context: &Context, stages: &[&Stage]) -> bool {
-    let started = Instant::now();
-    let is_ci = std::env::var("CI").is_ok_and(|value| value.eq_ignore_ascii_case("true") || value == "1");
-    let mut sum = Tally::default();
-    let mut failed = Vec::new();
-    let mut not_run = Vec::new();
-    let mut times = Vec::new();
-    for stage in stages {
-        println!("\n== {} ({}; about {} s)", stage.name, stage.about, stage.seconds);
-        let started = Instant::now();
-        let missing: Vec<String> = stage.needs.iter().flat_map(|need| need.missing()).collect();
-        let missing = missing.join("; ");
-        let result = if missing.is_empty() {
-            (stage.run)(context)
-        } else if is_ci {
-            Err(anyhow!("cannot run, which is a failure with CI=true: {missing}"))
-        } else {
-            println!("-- {} not run", stage.name);
-            not_run.push(format!("{}: {missing}", stage.name));
-            continue;
-        };
-
-        let tally = tally_of(stage, result);
-        let took = started.elapsed().as_secs_f64();
-        let word = if tally.failed == 0 { "ok" } else { "FAILED" };
-        println!("-- {} {word}: {} passed, {} failed in {took:.1} s", stage.name, tally.passed, tally.failed);
-        if tally.failed > 0 {
-            failed.push(stage.name);
-        }
-
-        times.push(format!("{} {took:.0}", stage.name));
-        sum += tally;
-    }
-
-    println!("\ntotal {:.0} s ({})", started.elapsed().as_secs_f64(), times.join(", "));
-    if !not_run.is_empty() {
-        println!("stages not run:");
-        not_run.iter().for_each(|line| println!("  {line}"));
-    }
-    if !failed.is_empty() {
-        println!("failed stages: {}", failed.join(", "));
-        tally::failures().iter().for_each(|failure| println!("  {failure}"));
-    }
-    if sum.count() == 0 {
-        println!("none of the selected stages can run on this machine, so this run fails");
-    }
-
-    println!("{} passed, {} failed", sum.passed, sum.failed);
-    sum.failed == 0 && sum.passed > 0
 }
 
 /// Prints the stages by group. The headings go to standard error, so that standard output has one line for each stage.
@@ -251,18 +203,6 @@ pub fn list() {
         let needs = if needs.is_empty() { String::new() } else { format!(" [needs {}]", needs.join(", ")) };
         println!("{:<27} {:>4} s  {gate:<4}  {}{needs}", stage.name, stage.seconds, stage.about);
     }
-}
-
-/// An error, or a stage without a single check, counts as one failed check.
-fn tally_of(stage: &Stage, result: Result<Tally>) -> Tally {
-    let error = match result {
-        Ok(tally) if tally.count() > 0 => return tally,
-        Ok(_) => anyhow!("the stage made no check"),
-        Err(error) => error,
-    };
-    let mut checks = Checks::new();
-    checks.check(format_args!("stage {}", stage.name), Err(error));
-    checks.tally()
 }
 
 #[cfg(test)]

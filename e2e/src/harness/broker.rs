@@ -27,7 +27,9 @@ const STOP_LIMIT: Duration = Duration::from_secs(120);
 pub const CLUSTER_ID: &str = "b3R0bGEtZTJlLWNsdXN0ZQ";
 
 /// The broker implementation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum, serde::Serialize, serde::Deserialize,
+)]
 pub enum Kind {
     Ottla,
     Kafka,

@@ -10,6 +10,8 @@ use std::time::Instant;
 
 use anyhow::{Context as _, Result};
 
+use super::isolation;
+
 const COMPLETE: &str = ".complete";
 
 /// The directory of all products.
@@ -18,16 +20,13 @@ pub fn root() -> Result<PathBuf> {
     Ok(PathBuf::from(home).join(".cache").join("ottla"))
 }
 
-/// The directory of product `name` for these `inputs`. `build` fills it on a cache miss.
+/// The directory of product `name` for these `inputs`. `build` fills it on a cache miss, and may download.
 pub fn product(name: &str, inputs: &[&str], build: impl FnOnce(&Path) -> Result<()>) -> Result<PathBuf> {
-    let root = root()?;
-    fs::create_dir_all(&root).with_context(|| root.display().to_string())?;
     let mut hasher = DefaultHasher::new();
     inputs.hash(&mut hasher);
 
-    let dir = root.join(format!("{name}-{:016x}", hasher.finish()));
-    let lock = File::create(root.join(format!("{name}.lock")))?;
-    lock.lock().context("cannot lock the cache")?;
+    let dir = root()?.join(format!("{name}-{:016x}", hasher.finish()));
+    let _lock = lock(name)?;
 
     if !dir.join(COMPLETE).exists() {
         println!("  building {name} (kept in {})", dir.display());
@@ -36,9 +35,18 @@ pub fn product(name: &str, inputs: &[&str], build: impl FnOnce(&Path) -> Result<
             fs::remove_dir_all(&dir)?;
         }
         fs::create_dir_all(&dir)?;
-        build(&dir).with_context(|| format!("building {name}"))?;
+        isolation::with_downloads(|| build(&dir)).with_context(|| format!("building {name}"))?;
         fs::write(dir.join(COMPLETE), "")?;
         println!("  built {name} in {:.0} s", started.elapsed().as_secs_f64());
     }
     Ok(dir)
+}
+
+/// Waits for the lock `name`, which all runs share. It is held until the file is dropped.
+pub fn lock(name: &str) -> Result<File> {
+    let root = root()?;
+    fs::create_dir_all(&root).with_context(|| root.display().to_string())?;
+    let lock = File::create(root.join(format!("{name}.lock")))?;
+    lock.lock().context("cannot lock the cache")?;
+    Ok(lock)
 }

@@ -7,6 +7,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
 use super::broker::Kind;
@@ -15,7 +16,7 @@ use super::process;
 use super::programs::{Build, PROGRAMS};
 
 /// How thoroughly stages check.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Depth {
     #[default]
     Standard,
@@ -42,6 +43,16 @@ pub struct Context {
     kafka: OnceLock<Kafka>,
 }
 
+/// What another process needs to run a stage of the same run, with the same programs.
+#[derive(Serialize, Deserialize)]
+pub struct RunSettings {
+    depth: Depth,
+    build: Build,
+    broker_kind: Kind,
+    programs: Option<PathBuf>,
+    bin: PathBuf,
+}
+
 impl Context {
     /// `programs` is a directory from which our programs are taken instead of being built.
     pub fn new(build: Build, programs: Option<PathBuf>) -> Result<Context> {
@@ -64,6 +75,21 @@ impl Context {
             bin,
             kafka: OnceLock::new(),
         })
+    }
+
+    pub fn from_settings(settings: RunSettings) -> Result<Context> {
+        let RunSettings { depth, build, broker_kind, programs, bin } = settings;
+        Ok(Context { depth, broker_kind, bin, ..Context::new(build, programs)? })
+    }
+
+    pub fn settings(&self) -> RunSettings {
+        RunSettings {
+            depth: self.depth,
+            build: self.build,
+            broker_kind: self.broker_kind,
+            programs: self.programs.clone(),
+            bin: self.bin.clone(),
+        }
     }
 
     pub fn with_kafka_options(self, kafka_options: &'static [&'static str]) -> Context {
@@ -231,6 +257,10 @@ impl Context {
 
     /// Like [`Context::programs_named`], from another build. The rest of the run uses these programs too.
     pub fn programs_of(&self, build: Build, names: &[&str]) -> Result<Vec<PathBuf>> {
+        // A stage in another process may be copying one of them.
+        let lock = File::open(&self.bin)?;
+        lock.lock().with_context(|| format!("cannot lock {}", self.bin.display()))?;
+
         let missing: Vec<&str> = names.iter().copied().filter(|name| !self.bin.join(name).exists()).collect();
         if !missing.is_empty() {
             let from = match &self.programs {

@@ -1,12 +1,13 @@
 //! Builds Go programs against a pinned module, in the cache.
 
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 
-use super::{cache, process, require};
+use super::{cache, isolation, process, require};
 
 /// The arguments that build the sources as one program.
 pub const BUILD: &[&str] = &["build", "-o", "program", "."];
@@ -27,9 +28,14 @@ pub fn build(name: &str, module: &Path, sources: &[PathBuf], arguments: &[&str])
         }
         let mut go = Command::new("go");
         go.current_dir(dir).args(arguments);
-        process::run("go", &mut go, Duration::from_secs(1800))?.success("go").map(drop)
+        run("go", &mut go).map(drop)
     })?;
     Ok(dir.join("program"))
+}
+
+/// Runs `go vet` on `sources`, with the dependencies of the module in the directory `module`.
+pub fn vet(module: &Path, sources: &[impl AsRef<OsStr>]) -> Result<()> {
+    run("go vet", Command::new("go").current_dir(module).arg("vet").args(sources)).map(drop)
 }
 
 /// Downloads a module, given as `path@version`, and returns its directory in Go's module cache.
@@ -38,7 +44,12 @@ pub fn module(module: &str) -> Result<PathBuf> {
     let outside = tempfile::tempdir()?;
     let mut go = Command::new("go");
     go.current_dir(&outside).args(["mod", "download", "-json", module]);
-    let output = process::run("go", &mut go, Duration::from_secs(600))?.success("go mod download")?;
+    let output = run("go mod download", &mut go)?;
     let downloaded: serde_json::Value = serde_json::from_str(&output.stdout)?;
     Ok(downloaded["Dir"].as_str().with_context(|| format!("{module} has no directory"))?.into())
+}
+
+/// Runs a command of `go`, which downloads the modules that it lacks. It must succeed.
+pub fn run(name: &str, go: &mut Command) -> Result<process::Output> {
+    isolation::with_downloads(|| process::run(name, go, Duration::from_secs(1800)))?.success(name)
 }

@@ -5,7 +5,7 @@ use anyhow::{Context as _, Result};
 use super::require;
 
 /// A permission or a toolchain.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Need {
     Rustfmt,
     Clippy,

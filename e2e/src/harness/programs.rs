@@ -28,7 +28,7 @@ pub const RELEASE_FEATURES: &str =
     "ottla-cli/commands,ottla-cli/registry,ottla-mirror/program,ottla-server/cloud";
 
 /// How programs are built. The profiles are defined in the workspace's `Cargo.toml`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum Build {
     /// The incremental build that the unit tests and the harness share, with assertions: what the stages test.
     Dev,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 
-use super::process;
+use super::{cache, isolation, process};
 
 /// A JDK 17 or later, including the compiler.
 pub fn java() -> Result<()> {
@@ -211,6 +211,9 @@ fn install(missing: &[&str]) -> Result<()> {
     if !rustix::process::getuid().is_root() {
         bail!("{hint}");
     }
+
+    // `apt-get update` fails instead of waiting while another stage runs it.
+    let _lock = cache::lock("apt")?;
     println!("  installing {}", missing.join(", "));
     apt(&["update"]).with_context(|| hint.clone())?;
     let mut arguments = vec!["install", "-y", "--no-install-recommends"];
@@ -227,7 +230,9 @@ fn apt(arguments: &[&str]) -> Result<()> {
         .env("DEBIAN_FRONTEND", "noninteractive")
         .args(["-q", "-o", "DPkg::Lock::Timeout=300"])
         .args(arguments);
-    process::run("apt-get", &mut command, Duration::from_secs(600))?.success("apt-get").map(drop)
+    let output =
+        isolation::with_downloads(|| process::run("apt-get", &mut command, Duration::from_secs(600)))?;
+    output.success("apt-get").map(drop)
 }
 
 fn version(program: &str, arguments: &[&str], hint: &str) -> Result<String> {

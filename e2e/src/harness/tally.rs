@@ -9,13 +9,13 @@ static FAILURES: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 const FAILURE_LENGTH_MAX: usize = 400;
 
-/// The failures of this process so far, in order.
-pub fn failures() -> Vec<String> {
-    FAILURES.lock().expect("no panic while held").clone()
+/// The failures of this process since the previous call, in order.
+pub fn take_failures() -> Vec<String> {
+    std::mem::take(&mut FAILURES.lock().expect("no panic while held"))
 }
 
 /// How many checks passed and failed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Tally {
     pub passed: u64,
     pub failed: u64,

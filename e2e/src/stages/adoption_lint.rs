@@ -8,7 +8,7 @@ use super::clients::DRIVERS;
 use crate::harness::context::Context;
 use crate::harness::pipeline::{self, LIMIT};
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::{checkstyle, process, python};
+use crate::harness::{checkstyle, go, process, python};
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
@@ -28,9 +28,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     check("ruff", Command::new(python).args(["-m", "ruff", "check", "--no-cache"]).arg(&clients));
 
     for (source, module) in [("franz_go.go", "../franz-go"), ("sarama.go", "sarama-1.62")] {
-        let mut vet = Command::new("go");
-        vet.current_dir(context.root().join(DRIVERS).join(module));
-        check(source, vet.arg("vet").args([clients.join("application.go"), clients.join(source)]));
+        let module = context.root().join(DRIVERS).join(module);
+        checks.check(source, go::vet(&module, &[clients.join("application.go"), clients.join(source)]));
     }
     Ok(checks.tally())
 }

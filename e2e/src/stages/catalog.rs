@@ -1,4 +1,4 @@
-//! Every stage of `cargo verify`, in the order in which they run: cheap and informative ones first.
+//! Every stage of `cargo verify`, in the order in which they run in turn: cheap and informative ones first.
 
 use self::Group::*;
 use super::Stage;
@@ -42,6 +42,24 @@ impl Group {
         }
     }
 }
+
+/// The stages that never run beside another.
+pub const ALONE: &[&str] = &[
+    // These compile, which takes all cores and holds cargo's lock.
+    "fmt",
+    "clippy",
+    "test",
+    "build",
+    "fuzz",
+    "install",
+    "macos",
+    "arm",
+    "demo",
+    // It leaves a killed Kubernetes cluster on purpose, which another stage would remove.
+    "kubernetes",
+    // The example's own script downloads, and then starts servers.
+    "pipeline",
+];
 
 // Name, group, seconds on two cores, description, needs, function. The gate's seconds are from one run, with the tests compiled
 // and little else cached.
@@ -189,7 +207,7 @@ mod tests {
         let released = "fmt layering clippy test codec-oracle fuzz sim storage-oracle node answers-oracle \
             tools-oracle cli up agent crds reconciler interleavings cluster hostile compat-librdkafka \
             compat-franz-go compat-kafka-python compat-kafka-tools demo kubernetes topics operator bench-smoke";
-        for name in released.split_whitespace() {
+        for name in released.split_whitespace().chain(ALONE.iter().copied()) {
             assert!(names.contains(name), "{name}");
         }
     }

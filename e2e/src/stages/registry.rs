@@ -86,7 +86,7 @@ impl<'a> Suite<'a> {
     fn franz_go(&self, url: &str) -> Result<()> {
         let module = self.sources.join("franz-go");
         let program = go::build("registry-franz-go", &module, &[module.join("main.go")], go::BUILD)?;
-        finish("go vet", Command::new("go").current_dir(&module).args(["vet", "."]))?;
+        go::vet(&module, &["."])?;
         finish("franz-go", Command::new(program).arg(url))
     }
 

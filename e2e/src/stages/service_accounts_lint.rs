@@ -8,7 +8,7 @@ use anyhow::Result;
 use super::clients::DRIVERS;
 use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::{checkstyle, process, python};
+use crate::harness::{checkstyle, go, process, python};
 
 const LIMIT: Duration = Duration::from_secs(900);
 
@@ -32,9 +32,8 @@ pub fn run(context: &Context) -> Result<Tally> {
 
     // The examples have no modules of their own, and use those of the stage `clients`.
     for (name, module) in [("franz-go", "../franz-go"), ("sarama", "sarama-1.62")] {
-        let mut vet = Command::new("go");
-        vet.current_dir(context.root().join(DRIVERS).join(module));
-        check(name, vet.arg("vet").arg(examples.join(name).join("main.go")));
+        let module = context.root().join(DRIVERS).join(module);
+        checks.check(name, go::vet(&module, &[examples.join(name).join("main.go")]));
     }
     Ok(checks.tally())
 }

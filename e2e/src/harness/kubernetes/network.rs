@@ -15,11 +15,10 @@ use super::instance::{Slot, ipv6};
 use crate::harness::process;
 
 const LIMIT: Duration = Duration::from_secs(60);
-const LINKS: &str = "/sys/class/net";
 
 /// Whether nothing on this machine uses the names or addresses of a slot.
 pub fn is_free(slot: Slot) -> Result<bool> {
-    Ok(!has_link(&slot.bridge()) && routes(slot)?.is_empty())
+    Ok(!has_link(&slot.bridge())? && routes(slot)?.is_empty())
 }
 
 /// Creates the bridge with the host's address, and routes to the pods of all nodes. Fails if the bridge exists.
@@ -128,13 +127,8 @@ fn check_unreachable(address: IpAddr) -> Result<()> {
 pub fn links(slot: Slot) -> Result<Vec<String>> {
     let bridge = slot.bridge();
     let veths = format!("{bridge}n");
-    let mut found = Vec::new();
-    for entry in std::fs::read_dir(LINKS)? {
-        let name = entry?.file_name().to_string_lossy().into_owned();
-        if name == bridge || name.starts_with(&veths) {
-            found.push(name);
-        }
-    }
+    let mut found = all_links()?;
+    found.retain(|name| *name == bridge || name.starts_with(&veths));
     Ok(found)
 }
 
@@ -163,11 +157,18 @@ fn overlapping(table: &str, network: Ipv4Addr) -> Vec<String> {
 fn remove_link(name: &str) -> Result<()> {
     // The link may vanish at the same moment, together with its peer.
     let removed = ip(Command::new("ip"), &format!("link delete {name}\n"));
-    if has_link(name) { removed } else { Ok(()) }
+    if has_link(name)? { removed } else { Ok(()) }
 }
 
-fn has_link(name: &str) -> bool {
-    Path::new(LINKS).join(name).exists()
+fn has_link(name: &str) -> Result<bool> {
+    Ok(all_links()?.iter().any(|link| link == name))
+}
+
+/// The links of this process's network namespace. `/sys` has those of the namespace that mounted it.
+fn all_links() -> Result<Vec<String>> {
+    let table = std::fs::read_to_string("/proc/net/dev")?;
+    let rows = table.lines().filter_map(|line| line.split_once(':'));
+    Ok(rows.map(|(name, _)| name.trim().to_owned()).collect())
 }
 
 /// Runs lines of `ip` in one process, up to the first that fails.

@@ -9,7 +9,7 @@ use anyhow::{Result, ensure};
 
 use super::engine::{Engine, stdout};
 use crate::harness::context::Context;
-use crate::harness::{cache, python, require};
+use crate::harness::{cache, go, isolation, python, require};
 
 /// The reaper and the start-up checks would pull images.
 const SETTINGS: [(&str, &str); 4] = [
@@ -28,7 +28,9 @@ pub fn java(context: &Context, engine: &Engine) -> Result<()> {
     )?;
     let test = ["--batch-mode", "test", "--file", &format!("{}/pom.xml", dir.display())];
     // A run that selects no test fetches all that Surefire needs.
-    stdout("mvn test", Command::new("mvn").args(test).arg("-Dgroups=no-such-tag"))?;
+    isolation::with_downloads(|| {
+        stdout("mvn test", Command::new("mvn").args(test).arg("-Dgroups=no-such-tag"))
+    })?;
 
     let mut maven = engine.command("mvn");
     // With another home, ~/.testcontainers.properties cannot select another engine.
@@ -40,7 +42,7 @@ pub fn go(context: &Context, engine: &Engine) -> Result<()> {
     let program = context.scratch("testcontainers-go")?.join("test");
     let mut build = Command::new("go");
     build.current_dir(context.root().join("examples/containers/testcontainers-go"));
-    stdout("go test -c", build.args(["test", "-vet=all", "-c", "-o"]).arg(&program))?;
+    go::run("go test -c", build.args(["test", "-vet=all", "-c", "-o"]).arg(&program))?;
 
     expect_summary("go test", command(context, engine, program)?.arg("-test.v"), "--- PASS: TestRoundTrip")
 }
