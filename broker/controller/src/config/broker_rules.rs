@@ -98,7 +98,8 @@ pub(crate) fn validate_change_for_node(
         // The number in use then follows the worker threads. There is no lower limit, because a client that reads
         // Kafka's default of 1 may set 1 or 2.
         "num.replica.fetchers" if !configs.is_set(broker_settings::NUM_REPLICA_FETCHERS) => {
-            if number > i64::from(fetcher_count) * 2 {
+            let count_max = i64::from(fetcher_count) * 2;
+            if number > count_max {
                 return reject(&format!("must be at most twice the number in use, {fetcher_count}"));
             }
         }
