@@ -81,6 +81,11 @@ fn read_back(context: &Context, sample: &Path) -> Result<()> {
     let buckets = sample.join("data/clusters/main/buckets");
     if buckets.exists() {
         restore(context, &buckets, &expected, &[]).context("the released bucket")?;
+
+        if entries(&buckets)?.iter().any(|bucket| bucket.join("pins").exists()) {
+            restore(context, &buckets, &expected, &["--point", "pin:released", "--exact"])
+                .context("the released pin")?;
+        }
     }
 
     let up = start(context, sample)?;
