@@ -23,6 +23,7 @@ jobs:
         - hostile cluster full-disks memory-limits
         - mirror-drill mirror-peers tiered-kubernetes backup-kubernetes mirror-kubernetes
         - all-features restores
+        - endurance
         - streams connect connectors pipeline connect-move connect-kubernetes pipeline-kubernetes
         - crds reconciler topics users kubernetes operator
         - operator-kills upgrades registry-kubernetes console-kubernetes diagnostics-kubernetes

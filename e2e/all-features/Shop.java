@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
@@ -42,6 +43,8 @@ public record Shop(Properties config, PrintStream journal, Future<byte[]> input)
       case "ordering" -> shop.order(arguments[3], Integer.parseInt(arguments[4]));
       case "billing" -> shop.bill();
       case "shipping" -> shop.ship();
+      case "clicking" -> new Clicks(config, shop.journal, input).write();
+      case "counting" -> new Clicks(config, shop.journal, input).read();
       default -> throw new IllegalArgumentException("unknown application " + arguments[0]);
     }
   }
@@ -100,13 +103,18 @@ public record Shop(Properties config, PrintStream journal, Future<byte[]> input)
     }
   }
 
-  /** A member of a share group. */
+  /** A member of a share group, which rejects every hundredth order. */
   private void ship() throws InterruptedException {
     config.put("group.id", "shop.shipping");
+    config.put("share.acknowledgement.mode", "explicit");
     try (var consumer = new KafkaShareConsumer<>(config, TEXT, TEXT)) {
       consumer.subscribe(List.of(ORDERS));
       while (!input.isDone()) {
-        consumer.poll(PAUSE).forEach(order -> journal.println(order.key()));
+        for (var order : consumer.poll(PAUSE)) {
+          journal.println(order.key());
+          boolean isRejected = order.key().endsWith("00");
+          consumer.acknowledge(order, isRejected ? AcknowledgeType.REJECT : AcknowledgeType.ACCEPT);
+        }
         consumer.commitSync();
         Thread.sleep(PAUSE.toMillis());
       }

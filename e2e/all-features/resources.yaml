@@ -1,4 +1,4 @@
-# The resources of the stage all-features, which fills in the variables.
+# The resources of the stages all-features and endurance, which fill in the variables. The previous release accepts them.
 apiVersion: v1
 kind: Secret
 metadata: {name: keys}
@@ -36,6 +36,7 @@ spec:
   authorization: {type: simple}
   schemaRegistry: {enabled: true, replicas: 1, service: {type: NodePort}}
   remoteStorage: {url: "s3://$BUCKET/standby", endpoint: $ENDPOINT, credentials: {secretName: keys}, backup: true}
+  changes: {allowUnavailable: true}
   config:
     auto.create.topics.enable: false
     log.retention.check.interval.ms: 5000

@@ -149,6 +149,26 @@ impl Minio {
         self.request("s3", path, &["--head", "-H", UNSIGNED])
     }
 
+    /// The size of each object in [`BUCKET`] whose key starts with `prefix`.
+    pub fn object_sizes(&self, prefix: &str) -> Result<Vec<u64>> {
+        let mut sizes = Vec::new();
+        let mut last_key = String::new();
+        loop {
+            // curl signs the query as it is, so the parameters are sorted and encoded.
+            let query = format!("list-type=2&prefix={prefix}&start-after={last_key}").replace('/', "%2F");
+            let page = self.request("s3", &format!("{BUCKET}?{query}"), &["-H", UNSIGNED])?;
+            let texts = |tag| page.split(tag).skip(1).filter_map(|rest: &str| rest.split('<').next());
+
+            for size in texts("<Size>") {
+                sizes.push(size.parse()?);
+            }
+            if !page.contains("<IsTruncated>true") {
+                return Ok(sizes);
+            }
+            last_key = texts("<Key>").last().context("a truncated listing is empty")?.to_owned();
+        }
+    }
+
     pub fn allow_anonymous_reads(&self) -> Result<()> {
         let objects = format!("arn:aws:s3:::{BUCKET}/*");
         let allowed =

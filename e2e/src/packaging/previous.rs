@@ -5,18 +5,18 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result};
 
+use super::image;
 use crate::harness::context::Context;
-use crate::harness::programs::BUILD_LIMIT;
+use crate::harness::programs::{BUILD_LIMIT, Build};
 use crate::harness::{cache, process};
 
 /// The commit of the previous release.
-const COMMIT: &str = "8ced4730723811e4fac85edb0c4d352784d354e3";
+const COMMIT: &str = "cb2ea9e896a84741709e2cb07e94914ed16ad843";
 const HISTORY_NEEDED: &str = "the whole history is needed: git fetch --unshallow";
-/// Its programs.
-const PROGRAMS: [&str; 6] =
-    ["ottla", "ottla-agent", "ottla-broker", "ottla-mirror", "ottla-operator", "ottla-registry"];
+/// The programs of its image, in which the registry is a link to `ottla`.
+const PROGRAMS: [&str; 5] = ["ottla", "ottla-agent", "ottla-broker", "ottla-mirror", "ottla-operator"];
 /// The image tag that its chart installs.
-pub const TAG: &str = "0.2.0";
+pub const TAG: &str = "0.3.0";
 
 /// Unpacks its chart, and returns the chart's directory.
 pub fn chart(context: &Context) -> Result<PathBuf> {
@@ -29,8 +29,19 @@ pub fn chart(context: &Context) -> Result<PathBuf> {
     Ok(dir.join("charts/ottla"))
 }
 
+/// The archive of its image.
+pub fn image(context: &Context) -> Result<PathBuf> {
+    let dir = cache::product("previous-image", &[COMMIT], |dir| {
+        // The size limit and the notices of a release do not apply to these programs.
+        let for_tests = Context::new(Build::Dev, None)?;
+        image::write_with(&for_tests, &programs(context)?, &image::with_tag(TAG), &dir.join("image.tar"))
+            .map(drop)
+    })?;
+    Ok(dir.join("image.tar"))
+}
+
 /// Builds its programs, static and unoptimised.
-pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
+fn programs(context: &Context) -> Result<Vec<PathBuf>> {
     let dir = cache::product("previous", &[COMMIT], |dir| {
         let source = context.scratch("previous")?;
         let run = |name: &str, command: &mut Command| {
@@ -42,7 +53,6 @@ pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
         // With an explicit target, the flags do not apply to build scripts and procedural macros.
         let target = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
         let mut cargo = context.cargo(&["build", "--locked", "--target", &target, "--target-dir", "target"]);
-        cargo.args(["--config", "profile.dev.opt-level=0"]);
         cargo.args(PROGRAMS.iter().flat_map(|name| ["--bin", name]));
         run(
             "cargo build",

@@ -45,6 +45,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         [
             "benchmarks/EventLoad.java",
             "benchmarks/SteadyLoad.java",
+            "all-features/Clicks.java",
             "all-features/Shop.java",
             "compat/kafka-tests/src",
         ]

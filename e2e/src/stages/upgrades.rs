@@ -5,10 +5,13 @@ use anyhow::Result;
 use super::scenarios::runner::{self, LARGE_CLUSTER, scenario};
 use super::scenarios::upgrades;
 use crate::harness::context::Context;
-use crate::harness::kubernetes::Version;
 use crate::harness::tally::Tally;
+use crate::packaging::previous;
 
 pub fn run(context: &Context) -> Result<Tally> {
+    // The first run compiles it, which would starve a running Kubernetes.
+    previous::image(context)?;
+
     let scenarios = [
         scenario("Helm installs the previous release", upgrades::previous_release_installed),
         LARGE_CLUSTER,
@@ -17,15 +20,20 @@ pub fn run(context: &Context) -> Result<Tally> {
             upgrades::previous_operator_upgraded,
         ),
         scenario("all nodes are upgraded; a feature level is a separate step", upgrades::nodes_upgraded),
-        scenario("they are downgraded once their share group is deleted", upgrades::nodes_downgraded),
+        scenario(
+            "they are downgraded with that level, and keep their share group",
+            upgrades::nodes_downgraded,
+        ),
         scenario(
             "the previous chart downgrades the operator and restarts no pod",
             upgrades::operator_downgraded,
         ),
         scenario("the operator is upgraded again", upgrades::previous_operator_upgraded),
         scenario("so are the nodes", upgrades::nodes_upgraded),
+        scenario(
+            "a downgrade to level 0 waits until the share group is deleted",
+            upgrades::groups_switched_off,
+        ),
     ];
-    let [.., newest] = Version::ALL;
-    println!("  on Kubernetes {newest}, because versions before 1.34 refuse the previous release's CRDs");
-    runner::run_on(context, newest, &scenarios)
+    runner::run(context, &scenarios)
 }

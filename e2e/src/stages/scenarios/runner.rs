@@ -70,11 +70,7 @@ pub const OPERATOR_UPGRADE: Scenario =
     scenario("an operator upgrade restarts no pod", upgrades::operator_upgraded);
 
 pub fn run(context: &Context, scenarios: &[Scenario]) -> Result<Tally> {
-    run_on(context, Version::selected()?, scenarios)
-}
-
-pub fn run_on(context: &Context, version: Version, scenarios: &[Scenario]) -> Result<Tally> {
-    in_lab(context, version, |lab, checks| run_all(lab, checks, scenarios))
+    in_lab(context, Version::selected()?, |lab, checks| run_all(lab, checks, scenarios))
 }
 
 pub fn run_with_network(context: &Context, network: NetworkOptions, scenarios: &[Scenario]) -> Result<Tally> {

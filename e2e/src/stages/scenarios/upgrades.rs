@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, ensure};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::lab::{Lab, text};
 use super::replicated::{CLUSTER, ROLL_LIMIT, TOPIC, change, pods, restarted, wait_reason};
@@ -16,9 +16,16 @@ use crate::packaging::{dist, image, previous, tag};
 const NEXT: &str = "docker.io/library/ottla:next";
 /// Nothing listens at this registry address.
 const BROKEN: &str = "127.0.0.1:1/ottla:broken";
-/// The features that the previous release lacks.
-const NEW_FEATURES: [&str; 2] = ["share.version", "streams.version"];
 const SHARE_GROUP: &str = "workers";
+
+/// Features with their levels.
+type Levels = &'static [(&'static str, i64)];
+
+/// The highest that the previous release supports.
+const PREVIOUS_LEVELS: Levels = &[("metadata.version", 30), ("share.version", 1), ("streams.version", 1)];
+/// Those of this release that can be lowered again.
+const NEW_LEVELS: Levels = &[("share.version", 2)];
+const WITHOUT_GROUPS: Levels = &[("share.version", 0), ("streams.version", 0)];
 
 /// An upgraded operator writes nothing to the existing clusters.
 pub fn operator_upgraded(lab: &Lab) -> Result<()> {
@@ -33,7 +40,7 @@ pub fn operator_upgraded(lab: &Lab) -> Result<()> {
 
 /// Installs the chart of the previous release, with its default image.
 pub fn previous_release_installed(lab: &Lab) -> Result<()> {
-    load(lab, &previous::programs(lab.context)?, &image::with_tag(previous::TAG))?;
+    lab.kubernetes.load_image(&previous::image(lab.context)?)?;
     super::create_namespace(lab)?;
     lab.install_chart(&previous::chart(lab.context)?.display().to_string(), &[])
 }
@@ -70,7 +77,7 @@ pub fn upgrade_operator(lab: &Lab) -> Result<()> {
     wait_for_leader(lab, NEXT)
 }
 
-fn wait_for_leader(lab: &Lab, image: &str) -> Result<()> {
+pub fn wait_for_leader(lab: &Lab, image: &str) -> Result<()> {
     process::wait_for_slowly("the new operator to lead", ROLL_LIMIT, || {
         let pod = lab.operator()?;
         let lease = lab.find("lease/ottla-operator")?;
@@ -113,46 +120,76 @@ pub fn reverted(lab: &Lab) -> Result<()> {
 
 /// All nodes are upgraded from the previous release. The new features stay off until the spec enables them.
 pub fn nodes_upgraded(lab: &Lab) -> Result<()> {
+    let current = image::reference();
     while_writing(lab, || {
-        [None, Some(1)].into_iter().try_for_each(|level| {
-            set_release(lab, &image::reference(), level)?;
-            wait_release(lab, &image::reference(), level.unwrap_or(0))
-        })?;
-        lab.ottla(CLUSTER, &["consume", TOPIC, "--share-group", SHARE_GROUP, "--max-messages=10"], "")
-            .map(drop)
+        change(lab, json!({"image": current, "features": null}))?;
+        wait_release(lab, &current, PREVIOUS_LEVELS)?;
+
+        set_release(lab, &current, NEW_LEVELS)?;
+        wait_release(lab, &current, NEW_LEVELS)?;
+        consume_in_share_group(lab)
     })
 }
 
-/// The previous release's image waits for a share group, which it could neither serve nor delete.
+/// One change lowers the levels and sets the previous release's image.
 pub fn nodes_downgraded(lab: &Lab) -> Result<()> {
+    let previous = image::with_tag(previous::TAG);
+    let before = share_group_offsets(lab)?;
+    while_writing(lab, || {
+        set_release(lab, &previous, PREVIOUS_LEVELS)?;
+        wait_release(lab, &previous, PREVIOUS_LEVELS)?;
+
+        let after = share_group_offsets(lab)?;
+        ensure!(after == before, "the share group's offsets have changed from {before:?} to {after:?}");
+        consume_in_share_group(lab)
+    })
+}
+
+/// Level 0 is for an image that could neither serve nor delete a share group, so the image waits for its deletion.
+pub fn groups_switched_off(lab: &Lab) -> Result<()> {
     let previous = image::with_tag(previous::TAG);
     let before = pods(lab)?;
     while_writing(lab, || {
-        set_release(lab, &previous, Some(0))?;
+        set_release(lab, &previous, WITHOUT_GROUPS)?;
         wait_reason(lab, "FeatureRefused")?;
         let status = lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].to_string();
         ensure!(status.contains(&format!("'{SHARE_GROUP}'")), "the status names no group: {status}");
         ensure!(restarted(lab, &before)?.is_empty(), "a pod was restarted before the group was deleted");
         lab.ottla(CLUSTER, &["groups", "delete", SHARE_GROUP], "")?;
-        wait_release(lab, &previous, 0)
+        wait_release(lab, &previous, WITHOUT_GROUPS)
     })
 }
 
-fn set_release(lab: &Lab, image: &str, level: Option<i64>) -> Result<()> {
-    change(lab, json!({"image": image, "features": BTreeMap::from(NEW_FEATURES.map(|name| (name, level)))}))
+fn consume_in_share_group(lab: &Lab) -> Result<()> {
+    lab.ottla(CLUSTER, &["consume", TOPIC, "--share-group", SHARE_GROUP, "--max-messages=10"], "").map(drop)
 }
 
-fn wait_release(lab: &Lab, image: &str, expected: i64) -> Result<()> {
+/// The start offset of each partition.
+fn share_group_offsets(lab: &Lab) -> Result<BTreeMap<u64, u64>> {
+    let described = lab.ottla(CLUSTER, &["groups", "describe", SHARE_GROUP, "-o=jsonl"], "")?.stdout;
+    let mut offsets = BTreeMap::new();
+    for line in described.lines() {
+        let row: Value = serde_json::from_str(line)?;
+        offsets.extend(row["partition"].as_u64().zip(row["committedOffset"].as_u64()));
+    }
+    ensure!(!offsets.is_empty(), "the share group has no offsets: {described}");
+    Ok(offsets)
+}
+
+fn set_release(lab: &Lab, image: &str, levels: Levels) -> Result<()> {
+    change(lab, json!({"image": image, "features": BTreeMap::from_iter(levels.iter().copied())}))
+}
+
+fn wait_release(lab: &Lab, image: &str, levels: Levels) -> Result<()> {
     wait_image(lab, image)?;
     let cluster = lab.get(&format!("kafkacluster/{CLUSTER}"))?;
-    for name in NEW_FEATURES {
+    for &(name, expected) in levels {
         let level = cluster["status"]["features"][name]["level"].as_i64().unwrap_or(0);
         ensure!(level == expected, "with {image}, {name} has level {level}");
     }
     Ok(())
 }
 
-/// Loads an image into all Kubernetes nodes.
 /// Gives every node the image [`NEXT`].
 pub fn load_next_image(lab: &Lab) -> Result<()> {
     load(lab, &image::programs(lab.context)?, NEXT)

@@ -7,8 +7,10 @@ use serde_json::Value;
 
 use super::applications::{Application, Applications};
 use super::commands::{as_user, parse, records};
-use super::{INVOICES, MAIN, ORDERS, Scenario, TICKS};
-use crate::stages::scenarios::lab::text;
+use super::{INVOICES, MAIN, ORDERS, Shop, Step, TICKS};
+use crate::stages::scenarios::lab::{Lab, text};
+
+pub const CHECKED: Step = ("every acknowledged record is accounted for", |shop| check(shop));
 
 /// How often each order occurs.
 type Counts = BTreeMap<String, usize>;
@@ -41,19 +43,19 @@ fn compare(what: &str, expected: &Counts, found: &Counts) -> Result<()> {
 }
 
 /// The records of a topic, and those that the failback has removed from it.
-fn with_saved(scenario: &Scenario, topic: &str) -> Result<Vec<Value>> {
-    let mut all = records(scenario.lab, MAIN, topic)?;
+fn with_saved(shop: &Shop, topic: &str) -> Result<Vec<Value>> {
+    let mut all = records(shop.lab, MAIN, topic)?;
     // The saved records start before the failover if a transaction spans it.
-    let mut saved = parse(scenario.saved.get(topic).map_or("", String::as_str))?;
+    let mut saved = parse(shop.saved.get(topic).map_or("", String::as_str))?;
     saved.retain(|record| !all.contains(record));
     all.extend(saved);
     Ok(all)
 }
 
 /// Checks the cluster `main` while the applications and the connector are stopped.
-pub fn check(scenario: &Scenario) -> Result<()> {
-    let lab = scenario.lab;
-    let runs = &scenario.runs;
+pub fn check(shop: &Shop) -> Result<()> {
+    let lab = shop.lab;
+    let runs = &shop.runs;
     let ordered = journals(runs, |run| &run.ordering)?;
     let decode = ["consume", ORDERS, "--from-beginning", "--exit-at-end", "--decode", "-o=jsonl"];
     let orders = parse(&as_user(lab, MAIN, &decode, "")?)?;
@@ -62,23 +64,23 @@ pub fn check(scenario: &Scenario) -> Result<()> {
     ensure!(unreadable.is_none(), "the registry's schema does not decode {unreadable:?}");
 
     let billed = journals(runs, |run| &run.billing)?;
-    compare(INVOICES, &billed, &keys(&with_saved(scenario, INVOICES)?))?;
-    // Only the failover, which ends the first run, may repeat orders.
-    let first = journals(&runs[..1], |run| &run.ordering)?;
-    let later = &runs[1..];
+    compare(INVOICES, &billed, &keys(&with_saved(shop, INVOICES)?))?;
+    // Only the failover may repeat orders.
+    let (earlier, later) = runs.split_at(shop.runs_before_failover.unwrap_or(runs.len()));
+    let first = journals(earlier, |run| &run.ordering)?;
     let mut repeated = journals(later, |run| &run.billing)?;
     repeated.retain(|id, _| first.contains_key(id));
     compare("billing", &count(ordered.keys().chain(repeated.keys()).cloned()), &billed)?;
     compare("shipping", &ordered, &count(journals(runs, |run| &run.shipping)?.into_keys()))?;
-    let shipped_later = journals(later, |run| &run.shipping)?;
+    let shipped_later = journals(&runs[1..], |run| &run.shipping)?;
     let old =
-        scenario.early_orders.iter().find(|id| repeated.contains_key(*id) || shipped_later.contains_key(*id));
+        shop.early_orders.iter().find(|id| repeated.contains_key(*id) || shipped_later.contains_key(*id));
     ensure!(old.is_none(), "a group has gone back to {old:?}");
 
-    let ticks = with_saved(scenario, TICKS)?;
+    let ticks = with_saved(shop, TICKS)?;
     let ticks: BTreeSet<u64> =
         ticks.iter().map(|tick| text(tick, "/value").parse()).collect::<Result<_, _>>()?;
-    let last = scenario.committed_tick()?.max(*ticks.last().context("the connector has written nothing")?);
+    let last = shop.committed_tick()?.max(*ticks.last().context("the connector has written nothing")?);
     let missing = (0..=last).find(|tick| !ticks.contains(tick));
     ensure!(missing.is_none(), "of the connector's ticks up to {last}, {missing:?} is missing");
     println!(
@@ -87,6 +89,21 @@ pub fn check(scenario: &Scenario) -> Result<()> {
         repeated.len(),
         ticks.len()
     );
+    Ok(())
+}
+
+/// Checks that another cluster has the records of `main`, at the same offsets.
+pub fn check_copy(lab: &Lab, cluster: &str) -> Result<()> {
+    for topic in [ORDERS, INVOICES, TICKS, "_schemas"] {
+        let original = records(lab, MAIN, topic)?;
+        let copy = records(lab, cluster, topic)?;
+        ensure!(
+            copy == original,
+            "{topic}: its {} records differ from the original's {}",
+            copy.len(),
+            original.len()
+        );
+    }
     Ok(())
 }
 

@@ -1,4 +1,4 @@
-//! The applications of `e2e/all-features/Shop.java`, as processes on this host.
+//! The applications of `e2e/all-features`, as processes on this host.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -20,10 +20,26 @@ pub struct Application {
 }
 
 impl Application {
-    /// The ids of the orders that it has finished, in order.
+    pub fn start(lab: &Lab, cluster: &str, name: &'static str, arguments: &[&str]) -> Result<Self> {
+        let dir = lab.context.scratch(name)?;
+        let journal = dir.join("journal");
+        fs::write(&journal, "")?;
+
+        let mut java = lab.context.kafka()?.program("Shop", &lab.context.root().join("e2e/all-features"))?;
+        java.arg(name).arg(properties(lab, cluster)?).arg(&journal).args(arguments);
+        let (process, input, _) = Process::spawn_piped(name, &mut java, &dir.join("log"))?;
+        Ok(Self { name, process, input: Some(input), journal })
+    }
+
+    /// The lines of its journal, such as the ids of the orders that it has finished.
     pub fn finished(&self) -> Result<Vec<String>> {
         let text = fs::read_to_string(&self.journal)?;
         Ok(text.split_inclusive('\n').filter_map(|line| Some(line.strip_suffix('\n')?.to_owned())).collect())
+    }
+
+    pub fn check_running(&mut self) -> Result<()> {
+        ensure!(self.process.status()?.is_none(), "{} has exited:\n{}", self.name, self.log()?);
+        Ok(())
     }
 
     pub fn stop(&mut self) -> Result<()> {
@@ -40,7 +56,7 @@ impl Application {
         Ok(())
     }
 
-    fn wait_until(&mut self, holds: impl Fn(Vec<String>) -> bool) -> Result<()> {
+    pub fn wait_until(&mut self, holds: impl Fn(Vec<String>) -> bool) -> Result<()> {
         let waited = process::wait_for_slowly(&format!("the progress of {}", self.name), LIMIT, || {
             ensure!(self.process.status()?.is_none(), "{} has exited", self.name);
             Ok(holds(self.finished()?).then_some(()))
@@ -63,17 +79,7 @@ pub struct Applications {
 impl Applications {
     /// The ids of their orders start with `prefix`.
     pub fn start(lab: &Lab, cluster: &str, prefix: &str, schema_id: u64) -> Result<Self> {
-        let properties = properties(lab, cluster)?;
-        let start = |name| -> Result<Application> {
-            let dir = lab.context.scratch(name)?;
-            let journal = dir.join("journal");
-            fs::write(&journal, "")?;
-            let mut java =
-                lab.context.kafka()?.program("Shop", &lab.context.root().join("e2e/all-features"))?;
-            java.arg(name).args([&properties, &journal]).args([prefix, &schema_id.to_string()]);
-            let (process, input, _) = Process::spawn_piped(name, &mut java, &dir.join("log"))?;
-            Ok(Application { name, process, input: Some(input), journal })
-        };
+        let start = |name| Application::start(lab, cluster, name, &[prefix, &schema_id.to_string()]);
         Ok(Self { ordering: start("ordering")?, billing: start("billing")?, shipping: start("shipping")? })
     }
 
