@@ -46,6 +46,10 @@ pub fn command(context: &Context, dir: &Path) -> Result<()> {
 /// Writes a release into `dir`, replacing files of the same names.
 pub fn write(context: &Context, dir: &Path) -> Result<Release> {
     fs::create_dir_all(dir).with_context(|| format!("cannot create the directory {}", dir.display()))?;
+
+    // One run of cargo for all programs. Asked for one by one, their last steps would not overlap.
+    context.programs()?;
+
     let tag = tag::for_build(context)?;
     let release = Release {
         tarball: dir.join(format!("{}.tar.gz", tarball_directory())),
