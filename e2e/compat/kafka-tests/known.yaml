@@ -6,6 +6,11 @@
 # Before you add a test, run it with --keep-going: its first failure can hide a fault.
 
 - cause: difference
+  reason: "Metadata returns the topic that it has created, if the broker already knows it."
+  tests:
+    - org.apache.kafka.server.MetadataRequestTest#testAutoTopicCreation
+
+- cause: difference
   reason: "A share group takes two epochs for new partitions."
   tests:
     - kafka.server.ShareGroupHeartbeatRequestTest#testGroupCoordinatorChange
