@@ -36,7 +36,7 @@ record Clicks(Properties config, PrintStream journal, Future<byte[]> input) {
     try (var producer = new KafkaProducer<>(config, bytes, bytes)) {
       long count = 0;
       for (long dueMs = System.currentTimeMillis(); !input.isDone(); dueMs += ROUND_MS) {
-        sleepUntil(dueMs);
+        Thread.sleep(Math.max(0, dueMs - System.currentTimeMillis()));
 
         var results = new ArrayList<Future<RecordMetadata>>();
         while (results.size() < ROUND_RECORDS) {
@@ -53,7 +53,7 @@ record Clicks(Properties config, PrintStream journal, Future<byte[]> input) {
     }
   }
 
-  void read() throws InterruptedException {
+  void read() {
     var bytes = new ByteArrayDeserializer();
     var partitions =
         IntStream.range(0, PARTITION_COUNT).mapToObj(it -> new TopicPartition(TOPIC, it)).toList();
@@ -63,9 +63,15 @@ record Clicks(Properties config, PrintStream journal, Future<byte[]> input) {
       partitions.forEach(partition -> consumer.seek(partition, 0));
 
       long[] nextOffsets = new long[PARTITION_COUNT];
+      long[] dueMs = new long[PARTITION_COUNT];
       while (!input.isDone()) {
-        for (var click : consumer.poll(Duration.ofSeconds(1))) {
-          sleepUntil(click.timestamp() + READ_DELAY_MS);
+        // Each partition pauses by itself. A sleep would keep the others from catching up.
+        long nowMs = System.currentTimeMillis();
+        consumer.resume(partitions);
+        consumer.pause(partitions.stream().filter(it -> dueMs[it.partition()] > nowMs).toList());
+
+        for (var click : consumer.poll(Duration.ofMillis(ROUND_MS))) {
+          dueMs[click.partition()] = click.timestamp() + READ_DELAY_MS;
 
           long offset = nextOffsets[click.partition()]++;
           byte[] expected = value(offset * PARTITION_COUNT + click.partition());
@@ -82,12 +88,5 @@ record Clicks(Properties config, PrintStream journal, Future<byte[]> input) {
     var value = new byte[VALUE_BYTES];
     new Random(number).nextBytes(value);
     return value;
-  }
-
-  private static void sleepUntil(long timeMs) throws InterruptedException {
-    long leftMs = timeMs - System.currentTimeMillis();
-    if (leftMs > 0) {
-      Thread.sleep(leftMs);
-    }
   }
 }

@@ -53,7 +53,8 @@ pub fn run(context: &Context) -> Result<Tally> {
         scenarios::installs(lab)?;
         let mut shop = Shop::new(lab)?;
         shop.take_steps(BEFORE, checks)?;
-        endure(&mut shop, seed, minute_count, checks).with_context(|| links::describe(lab))?;
+        endure(&mut shop, seed, minute_count, checks)
+            .inspect_err(|_| println!("{}", links::describe(lab)))?;
         shop.take_steps(AFTER, checks)
     })
 }

@@ -72,7 +72,7 @@ impl<'a> Shop<'a> {
     pub fn take_steps(&mut self, steps: &[Step], checks: &mut Checks) -> Result<()> {
         for (name, step) in steps {
             let started = Instant::now();
-            step(self).with_context(|| links::describe(self.lab)).context(*name)?;
+            step(self).inspect_err(|_| println!("{}", links::describe(self.lab))).context(*name)?;
             println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
             checks.check(name, Ok(()));
         }
