@@ -18,7 +18,7 @@ use serde_json::json;
 use self::readings::Readings;
 use super::scenarios::{self, links, runner};
 use super::shop::applications::Application;
-use super::shop::{self, LINK, MAIN, STANDBY, Shop, Step, accounting, new_features};
+use super::shop::{self, INVOICES, LINK, MAIN, ORDERS, STANDBY, Shop, Step, accounting, new_features};
 use super::tiered_kubernetes::{apply, patch};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
@@ -78,6 +78,12 @@ fn limited(shop: &mut Shop) -> Result<()> {
         patch(lab, &resource, &spec)?;
     }
     patch(lab, LINK, &json!({"workers": {"resources": limit("128Mi")}}))?;
+
+    // These keep all their records. With a segment every five seconds, their files and objects could not level off.
+    for topic in [ORDERS, INVOICES] {
+        let defaults = json!({"config": {"segment.ms": null, "local.retention.ms": null}});
+        patch(lab, &format!("kafkatopic/{topic}"), &defaults)?;
+    }
 
     let config = json!({
         "remote.storage.enable": true,
