@@ -77,6 +77,30 @@ pub fn memory(id: u32) -> Result<Memory> {
     Ok(Memory { resident: field("VmRSS:")?, resident_peak: field("VmHWM:")?, anonymous: field("RssAnon:")? })
 }
 
+/// The anonymous memory of process `id` without the read-only tables that the loader has relocated. Like the code, those
+/// depend on the build profile and not on what the process does.
+pub fn allocated_bytes(id: u32) -> Result<u64> {
+    let smaps = std::fs::read_to_string(format!("/proc/{id}/smaps")).context("the process has exited")?;
+    writable_anonymous_bytes(&smaps)
+}
+
+fn writable_anonymous_bytes(smaps: &str) -> Result<u64> {
+    let mut total_kib = 0;
+    let mut mapping_kib: u64 = 0;
+    for line in smaps.lines() {
+        let mut words = line.split_whitespace();
+        match words.next() {
+            Some("Anonymous:") => mapping_kib = words.next().context("Anonymous has no value")?.parse()?,
+            // This is the last line of a mapping.
+            Some("VmFlags:") if words.any(|flag| flag == "wr") => total_kib += mapping_kib,
+            _ => {}
+        }
+    }
+
+    anyhow::ensure!(total_kib > 0, "smaps lists no writable anonymous memory");
+    Ok(total_kib << 10)
+}
+
 /// The CPU time of process `id` so far, with a resolution of 10 ms.
 pub fn cpu(id: u32) -> Result<Cpu> {
     let stat = std::fs::read_to_string(format!("/proc/{id}/stat")).context("the process has exited")?;
@@ -138,5 +162,20 @@ impl KernelThreads {
             .iter()
             .map(|(id, time)| time.saturating_sub(self.0.get(id).copied().unwrap_or_default()))
             .sum())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn relocated_tables_do_not_count_as_allocated() {
+        let tables = "Rss: 2400 kB\nAnonymous: 2400 kB\nVmFlags: rd mr mw me ac\n";
+        let data = "Rss: 40 kB\nAnonymous: 24 kB\nVmFlags: rd wr mr mw me ac\n";
+        let heap = "Rss: 1000 kB\nAnonymous: 1000 kB\nVmFlags: rd wr mr mw me ac\n";
+
+        assert_eq!(writable_anonymous_bytes(&[tables, data, heap].concat()).unwrap(), 1 << 20);
+        assert!(writable_anonymous_bytes("").is_err());
     }
 }

@@ -28,8 +28,8 @@ const DRIFT_TARGET: Duration = Duration::from_secs(80);
 const MANY: usize = 1000;
 /// 100 topics a second.
 const MANY_TARGET: Duration = Duration::from_secs(10);
-/// Mapped code is left out: it depends on the build profile and the page cache, not on the number of topics.
-const ANONYMOUS_MAX: u64 = 12 << 20;
+/// With the 0.75 MiB of relocated tables in the released operator, that is less than 12 MiB of anonymous memory.
+const ALLOCATED_BYTES_MAX: u64 = 11 << 20;
 
 /// How often the operator is killed.
 const KILLS: usize = 20;
@@ -252,11 +252,13 @@ fn many(lab: &mut Lab<'_>) -> Result<()> {
     })?;
     let took = started.elapsed();
     let memory = usage::memory(lab.fixture.operator())?;
+    let allocated_bytes = usage::allocated_bytes(lab.fixture.operator())?;
     let cpu = usage::cpu(lab.fixture.operator())?;
     timing::record(&format!("operator: start to {MANY} Ready topics"), took, MANY_TARGET);
     println!(
-        "  the operator used {:.1} s of CPU time, and its RSS is {:.1} MiB",
+        "  the operator used {:.1} s of CPU time, and has allocated {:.1} MiB of its RSS of {:.1} MiB",
         cpu.total().as_secs_f64(),
+        allocated_bytes as f64 / f64::from(1 << 20),
         memory.resident as f64 / f64::from(1 << 20)
     );
     let count = lab.kafka(move |client| async move { Ok(client.all_topics().await?.topics.len()) })?;
@@ -265,7 +267,7 @@ fn many(lab: &mut Lab<'_>) -> Result<()> {
     let states = lab.kubectl(&["get", "kafkatopics", "-o", states])?;
     let ready = states.lines().filter(|state| *state == "True").count();
     ensure!(ready == MANY + 1, "{ready} resources are ready");
-    ensure!(memory.anonymous <= ANONYMOUS_MAX, "{} bytes of anonymous memory", memory.anonymous);
+    ensure!(allocated_bytes <= ALLOCATED_BYTES_MAX, "the operator has allocated {allocated_bytes} bytes");
     Ok(())
 }
 
