@@ -107,6 +107,12 @@ impl ProcessId {
         Ok(ProcessId { pid, started })
     }
 
+    /// The one that was started first. That need not have the lowest pid, because pids wrap around.
+    pub fn oldest_pid(processes: impl IntoIterator<Item = ProcessId>) -> Option<u32> {
+        let oldest = processes.into_iter().min_by_key(|process| (process.started, process.pid));
+        oldest.map(|process| process.pid)
+    }
+
     /// Whether it is running and not a zombie.
     pub fn is_alive(self) -> bool {
         stat(self.pid).is_some_and(|(state, started)| started == self.started && state != "Z")
@@ -365,6 +371,13 @@ fn checked(name: &str) -> Result<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_oldest_process_is_found_after_the_pids_have_wrapped_around() {
+        let probe = ProcessId { pid: 400, started: 9000 };
+        let server = ProcessId { pid: 29_000, started: 100 };
+        assert_eq!(ProcessId::oldest_pid([probe, server]), Some(29_000));
+    }
 
     #[test]
     fn ranges_of_a_slot_do_not_overlap() {

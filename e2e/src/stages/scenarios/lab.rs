@@ -11,6 +11,7 @@ use rustix::process::{Pid, Signal};
 use serde_json::Value;
 
 use crate::harness::context::Context;
+use crate::harness::kubernetes::instance::ProcessId;
 use crate::harness::kubernetes::{self, Kubernetes};
 use crate::harness::process::{self, Output};
 
@@ -203,12 +204,14 @@ impl<'a> Lab<'a> {
         let id = status(pod, container)?["containerID"].as_str().unwrap_or_default();
         let id = id.strip_prefix("containerd://").with_context(|| format!("{container} is not running"))?;
         let processes = fs::read_dir("/proc")?.flatten();
-        let mut processes =
-            processes.filter_map(|entry| entry.file_name().to_string_lossy().parse::<u32>().ok());
+        let processes = processes.filter_map(|entry| entry.file_name().to_string_lossy().parse::<u32>().ok());
         let is_inside = |process: &u32| {
             fs::read_to_string(format!("/proc/{process}/cgroup")).is_ok_and(|groups| groups.contains(id))
         };
-        processes.find(is_inside).with_context(|| format!("no process of {container} is found"))
+
+        // A probe or `kubectl exec` may be running in the container too, and may exit at any time.
+        let inside = processes.filter(is_inside).filter_map(|process| ProcessId::from_pid(process).ok());
+        ProcessId::oldest_pid(inside).with_context(|| format!("no process of {container} is found"))
     }
 
     /// The resources, events and logs, for the message of a failed check.
