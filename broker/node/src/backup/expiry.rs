@@ -38,12 +38,20 @@ impl Catalog {
     pub(super) fn is_condemned(&self, name: &str) -> bool {
         self.condemned.contains(name)
     }
+
+    /// Another coordinator may have deleted or pinned points since this broker last was one.
+    ///
+    /// A point that was given up stays so. If its wait started again, a coordinator that often loses its duty would never
+    /// delete it.
+    fn forget_what_may_have_changed(&mut self) {
+        self.complete.clear();
+        self.condemned.clear();
+    }
 }
 
 impl<E: Env> Backup<E> {
     pub(super) async fn expiry_loop(&self) {
-        // Another coordinator may have deleted or pinned points since this broker last was one.
-        *self.catalog.lock().await = Catalog::default();
+        self.catalog.lock().await.forget_what_may_have_changed();
 
         let mut failure_count = 0;
         loop {

@@ -380,3 +380,22 @@ fn the_setting_of_any_broker_keeps_a_point() {
         assert!(cluster.points().contains(&first));
     });
 }
+
+#[test]
+fn an_unfinished_point_is_deleted_although_the_first_broker_keeps_crashing() {
+    with_backup(async |cluster| {
+        cluster.point().await;
+        let name = remote::point_name(TimestampMs(0), None, /* random */ 0);
+        let part = format!("{}metadata-0", remote::keys::point(&name));
+        cluster.bucket.with_objects(|objects| objects.insert(part.clone(), Bytes::new()));
+
+        // Neither broker stays the coordinator for the 20 seconds that an unfinished point is kept.
+        for _ in 0..8 {
+            cluster.host(1).kill();
+            cluster.world.sleep(15 * SECOND).await;
+            cluster.boot(1);
+            cluster.world.sleep(5 * SECOND).await;
+        }
+        assert!(!cluster.bucket.with_objects(|objects| objects.contains_key(&part)));
+    });
+}
