@@ -39,10 +39,15 @@ pub fn start_broker(context: &Context, kind: Kind, cluster_id: &str) -> Result<B
 }
 
 /// Repeats `check` until it succeeds. After [`LIMIT`], fails with its last error.
-pub fn eventually<T>(what: &str, mut check: impl FnMut() -> Result<T>) -> Result<T> {
+pub fn eventually<T>(what: &str, check: impl FnMut() -> Result<T>) -> Result<T> {
+    eventually_within(what, LIMIT, check)
+}
+
+/// Like [`eventually`], with another deadline.
+pub fn eventually_within<T>(what: &str, limit: Duration, mut check: impl FnMut() -> Result<T>) -> Result<T> {
     let mut last = None;
     let result =
-        process::wait_for_slowly(what, LIMIT, || Ok(check().map_err(|error| last = Some(error)).ok()));
+        process::wait_for_slowly(what, limit, || Ok(check().map_err(|error| last = Some(error)).ok()));
     match (result, last) {
         (Err(timeout), Some(last)) => Err(last).context(timeout),
         (result, _) => result,

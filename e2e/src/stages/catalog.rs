@@ -55,6 +55,7 @@ pub const ALONE: &[&str] = &[
     "macos",
     "arm",
     "demo",
+    "endurance",
     // It leaves a killed Kubernetes cluster on purpose, which another stage would remove.
     "kubernetes",
     // The example's own script downloads, and then starts servers.

@@ -7,12 +7,14 @@ use fastrand::Rng;
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::readings::{Container, MIRROR, OPERATOR, REGISTRY, STANDBY_BROKER};
-use crate::harness::mirror::eventually;
+use crate::harness::mirror::eventually_within;
 use crate::stages::scenarios::lab::{LIMIT, Lab, status, text};
 use crate::stages::shop::Shop;
 
 /// How long a fault lasts. That is longer than a broker's session, and shorter than the clients' timeouts.
 const OUTAGE: Duration = Duration::from_secs(15);
+/// The kubelet delays a repeated restart, and on busy cores a Connect worker then needs minutes to start.
+const RESTART_LIMIT: Duration = Duration::from_secs(360);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
@@ -132,7 +134,7 @@ fn until_restarted(lab: &Lab, container: Container, terminate: impl FnOnce() -> 
     let before = current()?;
     terminate()?;
 
-    eventually(&format!("{} to restart", container.name), || {
+    eventually_within(&format!("{} to restart", container.name), RESTART_LIMIT, || {
         let now = current()?;
         ensure!(now["containerID"] != before["containerID"] && now["ready"] == true, "its status is {now}");
         Ok(())
