@@ -35,6 +35,13 @@ pub struct Minio {
     process: Option<Process>,
 }
 
+/// An entry of a listing.
+pub struct Object {
+    pub key: String,
+    pub size: u64,
+    pub modified: jiff::Timestamp,
+}
+
 impl Minio {
     pub fn start(context: &Context) -> Result<Minio> {
         Self::start_at(context, Ipv4Addr::LOCALHOST)
@@ -149,9 +156,9 @@ impl Minio {
         self.request("s3", path, &["--head", "-H", UNSIGNED])
     }
 
-    /// The size of each object in [`BUCKET`] whose key starts with `prefix`.
-    pub fn object_sizes(&self, prefix: &str) -> Result<Vec<u64>> {
-        let mut sizes = Vec::new();
+    /// The objects in [`BUCKET`] whose keys start with `prefix`.
+    pub fn list(&self, prefix: &str) -> Result<Vec<Object>> {
+        let mut objects = Vec::new();
         let mut last_key = String::new();
         loop {
             // curl signs the query as it is, so the parameters are sorted and encoded.
@@ -159,11 +166,15 @@ impl Minio {
             let page = self.request("s3", &format!("{BUCKET}?{query}"), &["-H", UNSIGNED])?;
             let texts = |tag| page.split(tag).skip(1).filter_map(|rest: &str| rest.split('<').next());
 
-            for size in texts("<Size>") {
-                sizes.push(size.parse()?);
+            for ((key, size), modified) in texts("<Key>").zip(texts("<Size>")).zip(texts("<LastModified>")) {
+                objects.push(Object {
+                    key: key.to_owned(),
+                    size: size.parse()?,
+                    modified: modified.parse()?,
+                });
             }
             if !page.contains("<IsTruncated>true") {
-                return Ok(sizes);
+                return Ok(objects);
             }
             last_key = texts("<Key>").last().context("a truncated listing is empty")?.to_owned();
         }

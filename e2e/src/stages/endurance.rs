@@ -7,6 +7,7 @@
 //!
 //! `OTTLA_SEED` repeats the order of the faults.
 
+mod bucket;
 mod faults;
 mod readings;
 
@@ -73,7 +74,7 @@ fn limited(shop: &mut Shop) -> Result<()> {
         let spec = json!({
             "pools": [pool],
             "schemaRegistry": {"resources": limit("64Mi")},
-            "config": {"ottla.remote.delete.delay.ms": 120_000},
+            "config": {"ottla.remote.delete.delay.ms": bucket::DELETION_DELAY.as_millis()},
         });
         patch(lab, &resource, &spec)?;
     }
@@ -87,7 +88,7 @@ fn limited(shop: &mut Shop) -> Result<()> {
 
     let config = json!({
         "remote.storage.enable": true,
-        "retention.ms": 240_000,
+        "retention.ms": bucket::RETENTION.as_millis(),
         "local.retention.ms": 20_000,
         "segment.ms": 10_000,
     });

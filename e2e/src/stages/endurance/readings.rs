@@ -6,6 +6,7 @@ use std::fs;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
+use super::bucket;
 use crate::harness::tally::Checks;
 use crate::harness::usage;
 use crate::stages::scenarios::lab::Lab;
@@ -84,14 +85,26 @@ impl Readings {
         }
 
         for cluster in [MAIN, STANDBY] {
-            let sizes = shop.minio.object_sizes(cluster)?;
-            self.add(
-                format!("bucket of {cluster}, MiB"),
-                sizes.iter().sum::<u64>() >> 20,
-                /* noise */ 0,
-            );
-            self.add(format!("bucket of {cluster}, objects"), sizes.len() as u64, /* noise */ 0);
+            self.take_bucket(shop, cluster)?;
         }
+        Ok(())
+    }
+
+    fn take_bucket(&mut self, shop: &Shop, cluster: &str) -> Result<()> {
+        let all = shop.minio.list(cluster)?;
+        let counted = bucket::without_those_of_unfinished_points(&all, jiff::Timestamp::now());
+
+        let all_mib = all.iter().map(|object| object.size).sum::<u64>() >> 20;
+        let counted_mib = counted.iter().map(|object| object.size).sum::<u64>() >> 20;
+        if counted_mib < all_mib {
+            println!(
+                "         unfinished points of {cluster} keep {} of {all_mib} MiB",
+                all_mib - counted_mib
+            );
+        }
+
+        self.add(format!("bucket of {cluster}, MiB"), counted_mib, /* noise */ 0);
+        self.add(format!("bucket of {cluster}, objects"), counted.len() as u64, /* noise */ 0);
         Ok(())
     }
 
