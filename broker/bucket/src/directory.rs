@@ -122,13 +122,18 @@ impl Bucket for Directory {
             }
             // A replica may delete records on seeing a head that its writer has yet to sync. A read-only mount refuses this.
             let _ = sync(path.parent().unwrap_or(root));
-            Ok((read(&file, 0..u64::MAX, progress)?, version(&file)?))
+            Ok((read(&file, 0..u64::MAX, Vec::new(), progress)?, version(&file)?))
         })
     }
 
     fn get_range<'a>(&'a self, key: &'a str, range: Range<u64>) -> BucketFuture<'a, Bytes> {
+        // A thread that allocates as rarely as the bucket's would keep the buffer's memory long after it is freed. The
+        // range may end far beyond the object.
+        let size_bytes = range.end.saturating_sub(range.start).min(WHOLE_OBJECT_BYTES_MAX);
+        let buffer = Vec::with_capacity(size_bytes as usize);
+
         self.run(key, Err(BucketErrorKind::NotFound), |_, path, progress| {
-            read(&File::open(path)?, range, progress)
+            read(&File::open(path)?, range, buffer, progress)
         })
     }
 
@@ -202,23 +207,29 @@ fn sync(dir: &Path) -> io::Result<()> {
     File::open(dir)?.sync_all()
 }
 
-fn read(mut file: &File, range: Range<u64>, progress: &TransferProgress) -> io::Result<Bytes> {
+fn read(
+    mut file: &File,
+    range: Range<u64>,
+    mut buffer: Vec<u8>,
+    progress: &TransferProgress,
+) -> io::Result<Bytes> {
+    assert!(buffer.is_empty());
     let size_bytes = range.end.min(file.metadata()?.len()).saturating_sub(range.start);
-    let mut bytes = Vec::with_capacity(size_bytes as usize);
+    buffer.reserve_exact(size_bytes as usize);
     file.seek(SeekFrom::Start(range.start))?;
 
     let mut rest = file.take(size_bytes);
-    while rest.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut bytes)? > 0 {
+    while rest.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut buffer)? > 0 {
         progress.advance();
     }
-    Ok(bytes.into())
+    Ok(buffer.into())
 }
 
 fn version(file: &File) -> io::Result<ObjectVersion> {
     let metadata = file.metadata()?;
     let mut hasher = DefaultHasher::new();
     let last = metadata.len().saturating_sub(VERSION_SAMPLE_BYTES)..metadata.len();
-    let sample = |range| read(file, range, &TransferProgress::default());
+    let sample = |range| read(file, range, Vec::new(), &TransferProgress::default());
     (metadata.len(), metadata.modified()?, sample(0..VERSION_SAMPLE_BYTES)?, sample(last)?).hash(&mut hasher);
     Ok(ObjectVersion(format!("{:016x}", hasher.finish())))
 }

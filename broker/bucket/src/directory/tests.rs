@@ -1,6 +1,12 @@
+#[path = "../../../wire/tests/counting/mod.rs"]
+mod counting;
+
 use env::BucketErrorKind::{ConditionFailed, NoBucket, NotFound, Unavailable};
 
 use super::*;
+
+#[global_allocator]
+static ALLOCATOR: counting::Counting = counting::Counting;
 
 #[tokio::test]
 async fn objects_are_written_read_and_deleted() {
@@ -22,6 +28,19 @@ async fn objects_are_written_read_and_deleted() {
     root.close().unwrap();
     assert_eq!(put(PutCondition::Always).await.unwrap_err().kind, NoBucket);
     assert_eq!(bucket.list("a/", None).await.unwrap_err().kind, NoBucket);
+}
+
+#[tokio::test]
+async fn the_caller_allocates_the_buffer_of_a_range() {
+    let root = tempfile::tempdir().unwrap();
+    let bucket = Directory::new(root.path().into());
+    bucket.put("a", vec![vec![7; 300_000].into()], PutCondition::Always).await.unwrap();
+
+    let (range, allocated_bytes) = counting::peak(|| bucket.get_range("a", 0..200_000));
+    assert!(allocated_bytes >= 200_000, "{allocated_bytes}");
+    assert_eq!(range.await.unwrap(), vec![7; 200_000]);
+
+    assert_eq!(bucket.get_range("a", 100_000..u64::MAX).await.unwrap().len(), 200_000);
 }
 
 #[tokio::test]

@@ -362,10 +362,13 @@ impl File for MachineFile {
     }
 
     async fn read_at(&self, position: u64, size_bytes: usize) -> io::Result<Bytes> {
+        // mimalloc returns a freed buffer to the thread that allocated it, which releases it only after thousands of
+        // further allocations. A disk thread makes few, so each would keep megabytes that no memory pool counts.
+        let mut buffer = Vec::with_capacity(size_bytes);
+
         let file = Arc::clone(&self.file);
         self.volume
             .blocking(move || {
-                let mut buffer = Vec::with_capacity(size_bytes);
                 while buffer.len() < size_bytes {
                     let cursor = position + buffer.len() as u64;
                     match rustix::io::pread(&*file, rustix::buffer::spare_capacity(&mut buffer), cursor) {

@@ -1,5 +1,8 @@
 //! The machine on loopback sockets and scratch directories.
 
+#[path = "../../../wire/tests/counting/mod.rs"]
+mod counting;
+
 use std::cell::Cell;
 use std::io::{self, IoSlice};
 use std::path::PathBuf;
@@ -7,10 +10,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
+use futures::FutureExt as _;
 
 use super::net::IS_CORKED;
 use super::{Machine, MachineConn, MachineReader, MachineWriter, run};
 use crate::{Conn, ConnReader, ConnWriter, Disk, Env, File, Listener, Net, OpenMode, Part};
+
+#[global_allocator]
+static ALLOCATOR: counting::Counting = counting::Counting;
 
 /// Runs `scenario` on two workers in a scratch directory, with a time limit that turns a hang into a failure.
 pub(super) fn check<F>(scenario: impl FnOnce(Machine, PathBuf) -> F + Send + 'static)
@@ -360,4 +367,14 @@ fn the_portable_calls_pass_the_same_tests() {
 
     let report = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success() && report.contains("a_lock_has_one_holder ... ok"), "{report}");
+}
+
+#[test]
+fn the_caller_allocates_the_buffer_of_a_read() {
+    check(|machine, dir| async move {
+        let file = file_with(&machine, dir.join("file"), &pattern(300_000));
+
+        let (_, allocated_bytes) = counting::peak(|| file.read_at(0, 200_000).now_or_never());
+        assert!(allocated_bytes >= 200_000, "{allocated_bytes}");
+    });
 }
