@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use env::Env;
 use futures::stream::{self, BoxStream, SelectAll, StreamExt};
+use hyper::StatusCode;
 use kube::api::ApiResource;
 use kube::core::{DynamicResourceScope, Resource};
 use kube::runtime::watcher::{self, Event, watcher};
@@ -94,12 +95,7 @@ impl<E: Env, K> Watch<E, K> {
                 self.set_healthy();
             }
             Err(error) => {
-                tracing::warn!(
-                    path = self.path,
-                    %error,
-                    "failed to watch resources; retrying. If their CRD is missing, install it; if their namespace was \
-                     deleted, remove it from watchNamespaces"
-                );
+                log_failure(&self.path, error);
                 self.running.set(0);
                 self.has_failed = true;
             }
@@ -112,6 +108,25 @@ impl<E: Env, K> Watch<E, K> {
         self.backoff = BACKOFF_MIN;
         self.running.set(self.is_listed.into());
     }
+}
+
+fn log_failure(path: &str, error: &watcher::Error) {
+    if has_expired(error) {
+        tracing::info!(path, %error, "a watch has expired; listing its resources again");
+    } else {
+        tracing::warn!(
+            path,
+            %error,
+            "failed to watch resources; retrying. If their CRD is missing, install it; if their namespace was deleted, \
+             remove it from watchNamespaces"
+        );
+    }
+}
+
+/// Whether the API server no longer has the events since the watch's resource version. That is routine, for example after
+/// the server has restarted or a CRD has changed.
+fn has_expired(error: &watcher::Error) -> bool {
+    matches!(error, watcher::Error::WatchError(status) if status.code == StatusCode::GONE.as_u16())
 }
 
 /// The progress of the first list of each watch of a kind.

@@ -10,6 +10,7 @@ use clap::Parser;
 use env::Env;
 use hyper::{Method, Request, Response};
 use kube::client::Body;
+use kube::runtime::watcher;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
@@ -133,4 +134,16 @@ fn a_namespace_that_cannot_be_listed_stops_only_what_depends_on_it() {
         futures::future::select(Box::pin(controllers), Box::pin(checks)).await;
     })
     .unwrap();
+}
+
+#[test]
+fn only_a_resource_version_that_is_too_old_is_routine() {
+    let has_expired = |code: u16, reason: &str| {
+        let status = json!({"status": "Failure", "code": code, "reason": reason});
+        super::has_expired(&watcher::Error::WatchError(serde_json::from_value(status).unwrap()))
+    };
+
+    assert!(has_expired(410, "Expired"));
+    assert!(!has_expired(403, "Forbidden"));
+    assert!(!has_expired(500, "InternalError"));
 }
