@@ -463,7 +463,9 @@ fn neither_a_drill_nor_a_cluster_at_level_1_restores_a_topic() {
     with_backup_in(World::new(1), 1, async |cluster| {
         cluster.point().await;
         let copy = TopicRestore { topic: "copy".into(), ..newest() };
-        cluster.refuses(&copy, "RemoteStorageNotEnabled").await;
+        let message = cluster.refuses(&copy, "RemoteStorageNotEnabled").await;
+        assert!(message.contains("restore a second cluster"), "{message}");
+
         cluster.restored("b", |_| {}).await.refuses(&copy, "BucketOwnedByOtherCluster").await;
     });
 }
