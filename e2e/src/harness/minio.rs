@@ -1,5 +1,7 @@
 //! MinIO from conda-forge, as a local S3 store with static credentials. `curl` administers it.
 
+mod client;
+
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::process::Command;
@@ -8,6 +10,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use serde_json::json;
 
+pub use self::client::{Client, Object};
 use super::conda;
 use super::context::Context;
 use super::pki::Authority;
@@ -33,13 +36,6 @@ pub struct Minio {
     ports: [Port; 2],
     truststore: Option<PathBuf>,
     process: Option<Process>,
-}
-
-/// An entry of a listing.
-pub struct Object {
-    pub key: String,
-    pub size: u64,
-    pub modified: jiff::Timestamp,
 }
 
 impl Minio {
@@ -156,30 +152,6 @@ impl Minio {
         self.request("s3", path, &["--head", "-H", UNSIGNED])
     }
 
-    /// The objects in [`BUCKET`] whose keys start with `prefix`.
-    pub fn list(&self, prefix: &str) -> Result<Vec<Object>> {
-        let mut objects = Vec::new();
-        let mut last_key = String::new();
-        loop {
-            // curl signs the query as it is, so the parameters are sorted and encoded.
-            let query = format!("list-type=2&prefix={prefix}&start-after={last_key}").replace('/', "%2F");
-            let page = self.request("s3", &format!("{BUCKET}?{query}"), &["-H", UNSIGNED])?;
-            let texts = |tag| page.split(tag).skip(1).filter_map(|rest: &str| rest.split('<').next());
-
-            for ((key, size), modified) in texts("<Key>").zip(texts("<Size>")).zip(texts("<LastModified>")) {
-                objects.push(Object {
-                    key: key.to_owned(),
-                    size: size.parse()?,
-                    modified: modified.parse()?,
-                });
-            }
-            if !page.contains("<IsTruncated>true") {
-                return Ok(objects);
-            }
-            last_key = texts("<Key>").last().context("a truncated listing is empty")?.to_owned();
-        }
-    }
-
     pub fn allow_anonymous_reads(&self) -> Result<()> {
         let objects = format!("arn:aws:s3:::{BUCKET}/*");
         let allowed =
@@ -218,25 +190,11 @@ impl Minio {
         names.into_iter().map(line).collect::<Option<_>>().context("AssumeRole returned no credentials")
     }
 
-    fn request(&self, service: &str, path: &str, arguments: &[&str]) -> Result<String> {
-        let mut curl = Command::new("curl");
-        curl.args([
-            "-sS",
-            "--fail-with-body",
-            "--noproxy",
-            "*",
-            "--user",
-            &format!("{ACCESS_KEY}:{SECRET_KEY}"),
-        ]);
-        curl.args([
-            "--aws-sigv4",
-            &format!("aws:amz:us-east-1:{service}"),
-            &format!("{}/{path}", self.endpoint()),
-        ]);
-        if let Some(path) = &self.truststore {
-            curl.arg("--cacert").arg(path);
-        }
+    pub fn client(&self) -> Client {
+        Client { endpoint: self.endpoint(), truststore: self.truststore.clone() }
+    }
 
-        Ok(process::run("curl", curl.args(arguments), LIMIT)?.success("curl")?.stdout)
+    fn request(&self, service: &str, path: &str, arguments: &[&str]) -> Result<String> {
+        self.client().request(service, path, arguments)
     }
 }

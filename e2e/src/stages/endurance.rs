@@ -8,6 +8,7 @@
 //! `OTTLA_SEED` repeats the order of the faults.
 
 mod bucket;
+mod bucket_watcher;
 mod faults;
 mod readings;
 
@@ -100,23 +101,34 @@ fn endure(shop: &mut Shop, seed: u64, minute_count: usize, checks: &mut Checks) 
     let mut writer = Application::start(shop.lab, MAIN, "clicking", &[])?;
     let mut reader = Application::start(shop.lab, MAIN, "counting", &[])?;
     let mut random = fastrand::Rng::with_seed(seed);
-    let mut readings = Readings::default();
-    let warm_up_count = minute_count / 3;
 
-    for (minute, fault) in (1..).zip(faults::schedule(&mut random, warm_up_count, minute_count)) {
+    let warm_up_count = minute_count / 3;
+    let mut minutes = (1..).zip(faults::schedule(&mut random, warm_up_count, minute_count));
+
+    let mut run_minute = |shop: &mut Shop, name: &str, fault| -> Result<()> {
         let started = Instant::now();
-        let name = format!("minute {minute}: {fault:?}");
-        faults::inject(shop, fault, &mut random).and_then(|()| shop.settle()).context(name.clone())?;
+        faults::inject(shop, fault, &mut random)?;
+        shop.settle()?;
         println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
 
         // This sleep paces the faults; it waits for nothing.
         std::thread::sleep(MINUTE.saturating_sub(started.elapsed()));
 
-        writer.check_running().and(reader.check_running()).context(name.clone())?;
-        checks.check(&name, readings::check_no_oom_kill(shop.lab));
-        if minute > warm_up_count {
-            readings.take(shop).context(name)?;
-        }
+        writer.check_running()?;
+        reader.check_running()?;
+        checks.check(name, readings::check_no_oom_kill(shop.lab));
+        Ok(())
+    };
+
+    for (minute, fault) in minutes.by_ref().take(warm_up_count) {
+        let name = format!("minute {minute}: {fault:?}");
+        run_minute(shop, &name, fault).context(name)?;
+    }
+
+    let mut readings = Readings::start(shop);
+    for (minute, fault) in minutes {
+        let name = format!("minute {minute}: {fault:?}");
+        run_minute(shop, &name, fault).and_then(|()| readings.take(shop)).context(name)?;
     }
     readings.check(checks);
 

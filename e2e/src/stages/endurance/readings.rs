@@ -6,7 +6,7 @@ use std::fs;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
-use super::bucket;
+use super::bucket_watcher::{BucketWatcher, Size};
 use crate::harness::tally::Checks;
 use crate::harness::usage;
 use crate::stages::scenarios::lab::Lab;
@@ -57,8 +57,8 @@ impl Container<'_> {
     }
 }
 
-#[derive(Default)]
 pub struct Readings {
+    buckets: [(&'static str, BucketWatcher); 2],
     /// The ids of the measured processes at the first reading.
     processes: BTreeMap<&'static str, u32>,
     series: BTreeMap<String, Series>,
@@ -71,6 +71,12 @@ struct Series {
 }
 
 impl Readings {
+    /// The first reading is due a minute later.
+    pub fn start(shop: &Shop) -> Self {
+        let watch = |cluster| (cluster, BucketWatcher::start(shop.minio.client(), cluster));
+        Self { buckets: [MAIN, STANDBY].map(watch), processes: BTreeMap::new(), series: BTreeMap::new() }
+    }
+
     pub fn take(&mut self, shop: &Shop) -> Result<()> {
         for (name, container) in MEASURED {
             let process = container.process(shop.lab)?;
@@ -84,31 +90,24 @@ impl Readings {
             self.add(format!("{name}, file descriptors"), descriptors.count() as u64, DESCRIPTOR_NOISE);
         }
 
-        for cluster in [MAIN, STANDBY] {
-            self.take_bucket(shop, cluster)?;
+        let sizes = self.buckets.each_ref().map(|(cluster, watcher)| (*cluster, watcher.mean_size()));
+        for (cluster, size) in sizes {
+            self.add_bucket(cluster, size.with_context(|| format!("cannot list the objects of {cluster}"))?);
         }
         Ok(())
     }
 
-    fn take_bucket(&mut self, shop: &Shop, cluster: &str) -> Result<()> {
-        let all = shop.minio.list(cluster)?;
-        let counted = bucket::without_those_of_unfinished_points(&all, jiff::Timestamp::now());
-
-        let all_mib = all.iter().map(|object| object.size).sum::<u64>() >> 20;
-        let counted_mib = counted.iter().map(|object| object.size).sum::<u64>() >> 20;
-        if counted_mib < all_mib {
-            println!(
-                "         unfinished points of {cluster} keep {} of {all_mib} MiB",
-                all_mib - counted_mib
-            );
+    fn add_bucket(&mut self, cluster: &str, size: Size) {
+        let left_out_mib = size.left_out_bytes >> 20;
+        if left_out_mib > 0 {
+            println!("         unfinished points of {cluster} keep another {left_out_mib} MiB");
         }
 
-        self.add(format!("bucket of {cluster}, MiB"), counted_mib, /* noise */ 0);
-        self.add(format!("bucket of {cluster}, objects"), counted.len() as u64, /* noise */ 0);
-        Ok(())
+        self.add(format!("bucket of {cluster}, MiB"), size.bytes >> 20, /* noise */ 0);
+        self.add(format!("bucket of {cluster}, objects"), size.object_count, /* noise */ 0);
     }
 
-    pub fn check(&self, checks: &mut Checks) {
+    pub fn check(self, checks: &mut Checks) {
         for (name, series) in &self.series {
             let [earlier, later] = series.medians();
             println!("         {name}: {earlier}, then {later}; each minute {:?}", series.values);
