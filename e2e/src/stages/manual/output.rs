@@ -19,6 +19,10 @@ static VARYING: LazyLock<Vec<(Regex, &str)>> = LazyLock::new(|| {
     patterns.map(|(pattern, name)| (Regex::new(pattern).expect("a valid pattern"), name)).into()
 });
 
+/// What `ottla` prints if the first response takes more than a second, as it can on a busy machine.
+static SLOW_RESPONSE_REMARK: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^waiting for \S+:\d+, up to \d+s$").expect("a valid pattern"));
+
 /// The length of a cluster ID or a topic ID in base64.
 const ID_LENGTH: usize = 22;
 
@@ -32,7 +36,8 @@ pub fn single_spaced(line: &str) -> String {
 }
 
 fn constant_lines(text: &str, also_varying: &[Regex]) -> Vec<String> {
-    let mut lines = Vec::from_iter(text.lines().map(|line| constant_part(line, also_varying)));
+    let lines = text.lines().filter(|line| !SLOW_RESPONSE_REMARK.is_match(line));
+    let mut lines = Vec::from_iter(lines.map(|line| constant_part(line, also_varying)));
     lines.retain(|line| !line.is_empty());
     lines.sort();
     lines
@@ -81,6 +86,15 @@ mod tests {
         {
             assert!(!agrees(SHOWN, &SHOWN.replace(old, new), &[]), "{old} became {new}");
         }
+    }
+
+    #[test]
+    fn a_response_may_be_slow_but_not_absent() {
+        let remark = "waiting for standby-bootstrap.failover.svc:9193, up to 30s";
+
+        assert!(agrees("first", &format!("{remark}\nfirst"), &[]));
+        assert!(!agrees("first", remark, &[]));
+        assert!(!agrees("first", &format!("{remark}: nothing listens there\nfirst"), &[]));
     }
 
     #[test]
