@@ -1,8 +1,8 @@
 //! The licence texts of the linked crates, from `cargo-about`.
 //!
 //! That tool finds one text for each licence of a crate. It misses the `NOTICE` files that Apache-2.0 requires, and the
-//! licences of the C libraries inside `-sys` crates. Where it does not recognize a crate's own file, it takes the
-//! licence's standard text, which names no copyright holder. All those files are added here.
+//! licences of what a crate bundles, such as a C library or Unicode's tables. Where it does not recognize a crate's own
+//! file, it takes the licence's standard text, which names no copyright holder. All those files are added here.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -105,7 +105,7 @@ fn with_standard_text(about: &Value) -> BTreeSet<CrateId> {
     users.map(|user| id_of(&user["crate"])).collect()
 }
 
-/// A crate's notices, and if `with_licences` also its licence files, in all subdirectories.
+/// A crate's notices, and the licence files in its subdirectories. With `with_licences`, also those in `dir` itself.
 fn further_files(dir: &Path, with_licences: bool) -> Result<BTreeSet<PathBuf>> {
     let mut found = BTreeSet::new();
     for entry in fs::read_dir(dir).with_context(|| format!("cannot list {}", dir.display()))? {
@@ -113,9 +113,7 @@ fn further_files(dir: &Path, with_licences: bool) -> Result<BTreeSet<PathBuf>> {
         let name = entry.file_name().to_string_lossy().to_uppercase();
 
         if entry.file_type()?.is_dir() {
-            if with_licences {
-                found.extend(further_files(&entry.path(), with_licences)?);
-            }
+            found.extend(further_files(&entry.path(), /* with_licences */ true)?);
         } else if name.starts_with("NOTICE") || with_licences && name.starts_with("LICENSE") {
             found.insert(entry.path());
         }
@@ -141,5 +139,20 @@ mod tests {
 
         assert_eq!(texts("linked").unwrap(), section("MIT, for:\n  linked 1", "Terms"));
         assert!(texts("unknown").unwrap_err().to_string().contains("unknown"));
+    }
+
+    #[test]
+    fn the_licence_of_bundled_data_is_added_for_any_crate() {
+        let dir = tempfile::tempdir().unwrap();
+        let [own, notice, bundled, code] =
+            ["LICENSE-MIT", "NOTICE", "src/tables/LICENSE-UNICODE", "src/lib.rs"]
+                .map(|it| dir.path().join(it));
+        fs::create_dir_all(dir.path().join("src/tables")).unwrap();
+        for file in [&own, &notice, &bundled, &code] {
+            fs::write(file, "").unwrap();
+        }
+
+        assert_eq!(further_files(dir.path(), /* with_licences */ false).unwrap(), [notice, bundled].into());
+        assert!(further_files(dir.path(), /* with_licences */ true).unwrap().contains(&own));
     }
 }
