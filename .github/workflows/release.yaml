@@ -65,10 +65,26 @@ jobs:
     - name: Build and try the image that replaces Kafka's
       run: |
         minimal=$(docker load --input "dist/ottla-$VERSION-$ARCH-image.tar" | sed -n 's/^Loaded image: //p')
-        docker build --build-arg "OTTLA_IMAGE=$minimal" --tag "ottla-kafka:$VERSION" examples/containers/images
+        # Debian serves only the source code of its current packages, which the next step needs.
+        docker build --tag current-debian - <<EOF
+        FROM docker.io/library/debian:12-slim
+        RUN apt-get update && apt-get upgrade --yes && rm -rf /var/lib/apt/lists/*
+        EOF
+        docker build --build-arg "OTTLA_IMAGE=$minimal" --build-arg BASE_IMAGE=current-debian \
+          --tag "ottla-kafka:$VERSION" examples/containers/images
         docker compose --file examples/containers/compose.yaml up --wait
         docker compose --file examples/containers/compose.yaml down --volumes
         docker save --output "dist/ottla-kafka-$VERSION-$ARCH-image.tar" "ottla-kafka:$VERSION"
+    - name: Add the source code of that image's Debian packages, as the GPL requires
+      run: |
+        docker run --rm --interactive --user 0 --volume "$RUNNER_TEMP/debian:/sources" --workdir /sources \
+          "ottla-kafka:$VERSION" bash -eo pipefail <<'EOF'
+        sed -i 's/^Types: deb$/Types: deb deb-src/' /etc/apt/sources.list.d/debian.sources
+        apt-get update </dev/null
+        dpkg-query --show --showformat '${source:Package}=${source:Version}\n' | sort --unique >packages.txt
+        xargs apt-get source --download-only --only-source <packages.txt
+        EOF
+        tar -cf "dist/ottla-kafka-$VERSION-$ARCH-debian-source.tar" -C "$RUNNER_TEMP" debian
     - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
       with:
         name: ${{ matrix.arch }}
@@ -86,7 +102,8 @@ jobs:
         version=${GITHUB_REF_NAME#v}
         python3 -m venv "$RUNNER_TEMP/venv"
         "$RUNNER_TEMP/venv/bin/pip" install -r docs/.site/requirements.txt
-        "$RUNNER_TEMP/venv/bin/mkdocs" build -f docs/.site/mkdocs.yml --site-dir "$RUNNER_TEMP/ottla-$version-manual"
+        "$RUNNER_TEMP/venv/bin/mkdocs" build -f docs/.site/mkdocs.yml --no-directory-urls \
+          --site-dir "$RUNNER_TEMP/ottla-$version-manual"
         mkdir dist
         tar -czf "dist/ottla-$version-manual.tar.gz" -C "$RUNNER_TEMP" "ottla-$version-manual"
         git archive --prefix "ottla-$version/" --output "dist/ottla-$version-source.tar.gz" HEAD
