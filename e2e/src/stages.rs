@@ -125,6 +125,8 @@ mod wheel;
 #[cfg(test)]
 mod workflows;
 
+use std::collections::BTreeSet;
+
 use anyhow::{Result, bail};
 
 use self::catalog::{Group, STAGES};
@@ -201,7 +203,9 @@ pub fn list() {
         }
 
         let gate = if stage.is_in_gate { "gate" } else { "" };
-        let needs: Vec<&str> = stage.needs.iter().map(|need| need.name()).collect();
+        let mut needs: Vec<&str> = stage.needs.iter().flat_map(|need| need.name().split(", ")).collect();
+        let mut named = BTreeSet::new();
+        needs.retain(|name| named.insert(*name));
         let needs = if needs.is_empty() { String::new() } else { format!(" [needs {}]", needs.join(", ")) };
         println!("{:<27} {:>4} s  {gate:<4}  {}{needs}", stage.name, stage.seconds, stage.about);
     }

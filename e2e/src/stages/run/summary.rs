@@ -84,7 +84,9 @@ impl Summary {
             println!("failed stages: {}", self.failed_stages.join(", "));
             self.failures.iter().for_each(|failure| println!("  {failure}"));
         }
-        if self.sum.count() == 0 {
+        if self.sum.count() == 0 && self.not_run.is_empty() {
+            println!("no stage has checked anything, so this run fails; see which ones --skip leaves");
+        } else if self.sum.count() == 0 {
             println!("none of the selected stages can run on this machine, so this run fails");
         }
 
