@@ -391,8 +391,19 @@ impl<'a> NodeConfigs<'a> {
     /// All values set for a broker key and its synonyms, highest precedence first, starting at the first value set under
     /// the name itself.
     fn broker_synonyms(&self, name: &str) -> Vec<Synonym> {
-        let names = synonym_names(name);
         let sensitive = broker_key_of_name(name).is_none_or(ConfigKey::is_sensitive);
+
+        // Each name is looked up once, not once for each source: describing a broker does this for every key.
+        let mut values = Vec::new();
+        for name in synonym_names(name) {
+            let has_default = !broker_key_of_name(name).is_some_and(is_dynamic_only);
+            for (value, source) in self.broker_values(name) {
+                if source != ConfigSource::Default || has_default {
+                    values.push((name, value, source));
+                }
+            }
+        }
+
         let mut synonyms = Vec::new();
         for source in [
             ConfigSource::DynamicBroker,
@@ -400,15 +411,12 @@ impl<'a> NodeConfigs<'a> {
             ConfigSource::StaticBroker,
             ConfigSource::Default,
         ] {
-            let has_default = |name| !broker_key_of_name(name).is_some_and(is_dynamic_only);
-            for name in names.iter().filter(|name| source != ConfigSource::Default || has_default(name)) {
-                let values = self.broker_values(name).filter(|(_, from)| *from == source);
-                synonyms.extend(values.map(|(value, _)| Synonym {
-                    name: (*name).to_owned(),
-                    value: (!sensitive).then(|| value.to_owned()),
-                    source,
-                }));
-            }
+            let from_source = values.iter().filter(|(_, _, from)| *from == source);
+            synonyms.extend(from_source.map(|&(name, value, _)| Synonym {
+                name: name.to_owned(),
+                value: (!sensitive).then(|| value.to_owned()),
+                source,
+            }));
         }
 
         let first = synonyms.iter().position(|synonym| synonym.name == name).unwrap_or(synonyms.len());
