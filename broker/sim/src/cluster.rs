@@ -9,14 +9,13 @@ use std::time::Duration;
 use env::{Disk, Env};
 use model::{NodeId, Uuid};
 use node::{Node, NodeConfig, RestoreConfig};
+use sim_world::{Host, Objects, SimBucket, SimEnv, World};
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
 
 use crate::agreement::Agreement;
 use crate::history::History;
 use crate::invariants::InvariantChecker;
 use crate::plan::Plan;
-use crate::sim_env::SimEnv;
-use crate::{Host, Objects, World};
 
 pub(crate) const PORT: u16 = 9092;
 pub(crate) const CONTROLLER_PORT: u16 = 9093;
@@ -46,7 +45,7 @@ pub(crate) struct Cluster {
     members: Arc<[Member]>,
     brokers_count: usize,
     agreement: Agreement,
-    pub(crate) bucket: Option<crate::SimBucket>,
+    pub(crate) bucket: Option<SimBucket>,
     /// Whether all faults have ended, and the cluster has recovered. Nothing holds memory for long then, so a follower's
     /// fetch that waits for it shows a deadlock.
     is_healed: Arc<AtomicBool>,

@@ -11,12 +11,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use model::{Instant, NodeId};
+use sim_world::{DiskFault, Host, Rng, World};
 
 use crate::cluster::{Cluster, LOG_DIR, Member};
 use crate::invariants::InvariantChecker;
 use crate::plan::{Flush, Plan, RESERVE_BYTES};
-use crate::rng::Rng;
-use crate::{DiskFault, Host, World};
 
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use foldhash::{HashMap, HashSet};
 use model::{Instant, Offset, TopicPartition, Uuid};
 use parking_lot::Mutex;
+use sim_world::sorted;
 
-use crate::rng::sorted;
 use crate::value::Value;
 
 /// The observations of one run. Clones share them.

@@ -16,10 +16,10 @@ use image::MetadataImage;
 use model::{NodeId, Offset};
 use parking_lot::Mutex;
 use quorum::Quorum;
+use sim_world::{Host, SimEnv};
 use storage::Log;
 
 use crate::cluster::LOG_DIR;
-use crate::{Host, SimEnv};
 use partitions::Partitions;
 use voters::Voters;
 

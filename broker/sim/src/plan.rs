@@ -9,11 +9,10 @@ use std::time::Duration;
 use model::NodeId;
 use node::{ClusterConfig, ControllerAddress, ListenerConfig, ListenerRole, NodeConfig, SecurityProtocol};
 use quorum::{RetentionPolicy, SnapshotPolicy, Timeouts};
+use sim_world::{Rng, World};
 
-use crate::World;
 use crate::cluster::{CONTROLLER_PORT, LOG_DIR, LOG_DIRS, PORT, host_name};
 use crate::faults::{FAULTS, Fault};
-use crate::rng::Rng;
 
 /// The broker counts to choose from, weighted towards three.
 const BROKERS_COUNTS: [i32; 8] = [1, 2, 3, 3, 3, 3, 4, 5];

@@ -1,7 +1,7 @@
 //! Planted bugs: the environment makes correct brokers or clients behave like broken ones, to show that the checks detect
 //! it.
 
-use crate::Host;
+use sim_world::Host;
 
 /// A bug to plant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]

@@ -10,14 +10,13 @@ use bytes::Bytes;
 use env::{Disk, Env};
 use model::{NodeId, Offset, TopicPartition, Uuid};
 use records::{BatchHeader, Batches, ControlRecordType, DECOMPRESSED_BYTES_MAX, RecordIter};
+use sim_world::{SimEnv, TraceHash};
 use storage::{LogDir, OffsetCheckpoint, PartitionDirState, read_partition_metadata};
 
 use crate::cluster::Cluster;
 use crate::history::History;
 use crate::plan::Plan;
 use crate::run::COMPACTED_TOPIC;
-use crate::sim_env::SimEnv;
-use crate::trace::TraceHash;
 use crate::workload::LEDGER_TOPIC;
 
 /// How much of a differing value is printed.

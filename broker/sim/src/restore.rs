@@ -12,6 +12,7 @@ use model::{Offset, PartitionIndex, TopicPartition};
 use node::RestoreConfig;
 use parking_lot::Mutex;
 use remote::{PointChoice, PointTopic, continued, keys};
+use sim_world::{BucketMode, Objects, World};
 
 use crate::agreement::Agreement;
 use crate::cluster::{Cluster, POLL_INTERVAL, SYNC_LIMIT};
@@ -19,7 +20,7 @@ use crate::invariants::bucket as heads;
 use crate::invariants::points::{complete_points, read_manifest, read_point};
 use crate::run::GROUP;
 use crate::workload::{Original, Promise, WorkloadContext};
-use crate::{BucketMode, History, Objects, Plan, World};
+use crate::{History, Plan};
 
 /// How long a restore may take after its last fault.
 const RESTORE_LIMIT: Duration = Duration::from_secs(120);

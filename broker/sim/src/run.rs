@@ -11,8 +11,8 @@ use std::time::Duration;
 use client::CreateTopic;
 use env::Env;
 use model::Instant;
+use sim_world::{TraceHash, World};
 
-use crate::World;
 use crate::agreement::Agreement;
 use crate::cluster::{Cluster, SYNC_LIMIT};
 use crate::faults::{Fault, inject_faults};
@@ -22,7 +22,6 @@ use crate::planted::Planted;
 use crate::replicas;
 use crate::restore::Disaster;
 use crate::tiered;
-use crate::trace::TraceHash;
 use crate::workload::{
     LEDGER_DELETE_RETENTION, Original, Queue, Reassignments, SharedTopic, Table, Topics, Transactions,
     WorkloadContext, await_empty_group, change_topics, change_voters, check_group_offsets, check_progress,

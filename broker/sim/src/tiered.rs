@@ -7,12 +7,11 @@ use std::time::Duration;
 use env::{BucketErrorKind, Env};
 use node::{NodeConfig, RemoteConfig};
 use remote::keys;
+use sim_world::{BucketMode, Objects, SimBucket, World};
 
-use crate::bucket::{BucketMode, Objects, SimBucket};
 use crate::invariants::{InvariantChecker, bucket as heads};
 use crate::plan::Plan;
 use crate::workload::TRANSIENT_TOPIC_PREFIX;
-use crate::world::World;
 
 /// How long a healthy cluster may take to upload everything and remove all orphans.
 const SETTLE_LIMIT: Duration = Duration::from_secs(60);

@@ -3,8 +3,7 @@
 use std::io::Write;
 
 use bytes::Bytes;
-
-use crate::trace::TraceHash;
+use sim_world::TraceHash;
 
 /// A record's value, unique in its run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

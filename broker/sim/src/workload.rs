@@ -25,6 +25,7 @@ use std::time::Duration;
 use client::{Client, ClientConfig, ConnectionConfig};
 use env::Env;
 use model::{Instant, LeaderEpoch, Offset, PartitionIndex, TopicPartition};
+use sim_world::{Rng, SimEnv};
 
 pub(crate) use group::{await_empty_group, check_group_offsets, commit_and_peek, consume_in_group};
 pub(crate) use progress::check_progress;
@@ -45,8 +46,6 @@ use crate::cluster::{self, PORT, host_name};
 use crate::history::History;
 use crate::plan::{OFFSETS_PARTITIONS_COUNT, Plan, TRANSACTIONS_PARTITIONS_COUNT};
 use crate::planted::Planted;
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 use crate::value::Value;
 
 /// How long one request may take.

@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     fn to_text(offsets: &BTreeMap<TopicPartition, Offset>) -> String {
-        sim::World::new(1).block_on(super::to_text(offsets))
+        sim_world::World::new(1).block_on(super::to_text(offsets))
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! The stage `build`: the programs that the following stages test, and that one build serves all tests.
 
+mod features;
+
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
@@ -34,6 +36,8 @@ pub fn run(context: &Context) -> Result<Tally> {
             shared(&libraries, &of_tests),
         );
     }
+
+    features::check(context, &mut checks)?;
     Ok(checks.tally())
 }
 

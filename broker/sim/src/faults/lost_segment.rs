@@ -4,12 +4,11 @@ use std::path::{Path, PathBuf};
 
 use model::Offset;
 use records::BATCH_HEADER_SIZE_BYTES;
+use sim_world::{Host, Rng, World};
 
 use super::{POLL_INTERVAL, RECOVERY_LIMIT};
 use crate::cluster::{Cluster, Member};
 use crate::plan::Plan;
-use crate::rng::Rng;
-use crate::{Host, World};
 
 /// Removes a random sealed segment of `member`, if it has one, and waits until it is repaired or deleted.
 pub(super) async fn lose_and_await_repair(

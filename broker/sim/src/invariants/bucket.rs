@@ -6,10 +6,8 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use model::{NodeId, Offset, ProducerId};
 use remote::{Entry, Head, Page, keys};
+use sim_world::{Objects, SimEnv};
 use storage::Log;
-
-use crate::SimEnv;
-use crate::bucket::Objects;
 
 #[derive(Default)]
 pub(crate) struct Heads {

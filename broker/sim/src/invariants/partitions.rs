@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use image::{MetadataImage, PartitionRegistration};
 use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicPartition};
+use sim_world::SimEnv;
 use storage::Log;
 
-use crate::SimEnv;
 use crate::workload::TRANSIENT_TOPIC_PREFIX;
 
 /// The observed state of all partitions.

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use remote::{Head, PointTopic, RecoveryPoint, Section, keys};
+use sim_world::Objects;
 
 use super::bucket::named_keys;
-use crate::bucket::Objects;
 
 /// The keys that each complete point names.
 #[derive(Default)]

@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 
 use model::{LeaderEpoch, NodeId, Offset};
 use quorum::{LogEnd, Quorum};
+use sim_world::SimEnv;
 use storage::Log;
-
-use crate::SimEnv;
 
 /// The observed state of the metadata quorum.
 #[derive(Default)]

@@ -5,9 +5,9 @@ use std::time::Duration;
 use client::{Client, ClientError, Lane, RetryClass};
 use env::Env;
 use model::{ErrorCode, NodeId, TopicPartition};
+use sim_world::SimEnv;
 use wire::{FindCoordinatorRequest, Request};
 
-use crate::sim_env::SimEnv;
 use crate::workload::{DEADLINE, REQUEST_TIMEOUT, SharedTopic, WorkloadContext};
 
 /// The pause between two attempts.

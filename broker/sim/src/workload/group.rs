@@ -7,11 +7,10 @@ use std::time::Duration;
 use client::{Client, ClientError, Fetched, Fetcher, GroupConfig, GroupMember, GroupStatus, OffsetCommit};
 use env::Env;
 use model::{Offset, TopicPartition};
+use sim_world::{Rng, SimEnv};
 
 use super::read::{PAUSE_MAX, check_fetched, fetcher_config};
 use super::{SharedTopic, WorkloadContext};
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 
 /// The shortest session timeout that brokers allow by default.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(6);

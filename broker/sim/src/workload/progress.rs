@@ -9,6 +9,7 @@ use client::{AlterConfig, AlterConfigOp, Client, ConfigResource, CreateTopic, La
 use env::Env;
 use model::{NodeId, PartitionIndex, TopicPartition};
 use records::BatchBuilder;
+use sim_world::SimEnv;
 use wire::DescribeLogDirsRequest;
 
 use super::reassign::reassign;
@@ -16,7 +17,6 @@ use super::write::produce;
 use super::{REQUEST_TIMEOUT, TRANSIENT_TOPIC_PREFIX, WorkloadContext};
 use crate::cluster::{Cluster, POLL_INTERVAL, SYNC_LIMIT};
 use crate::plan::Plan;
-use crate::sim_env::SimEnv;
 
 /// A partition is filled with this many records of this size, each in a segment of its own.
 const RECORD_COUNT: u32 = 60;

@@ -12,13 +12,13 @@ use env::Env;
 use model::{Instant, LeaderEpoch, NodeId, TopicPartition};
 use parking_lot::Mutex;
 use records::Batches;
+use sim_world::SimEnv;
 use wire::share_fetch_request::{AcknowledgementBatch, FetchPartition, FetchTopic};
 use wire::{ShareFetchRequest, ShareGroupHeartbeatRequest};
 
 use super::coordinator::Coordinator;
 use super::{REQUEST_TIMEOUT, SharedTopic, WorkloadContext};
 use crate::plan::CONSUMER_SESSION_TIMEOUT as LOCK_DURATION;
-use crate::sim_env::SimEnv;
 
 const GROUP: &str = "workers";
 const ACCEPT: i8 = 1;

@@ -9,12 +9,11 @@ use client::{Client, FetchedPartition, Fetcher, FetcherConfig, IsolationLevel, L
 use env::Env;
 use model::{LeaderEpoch, NodeId, Offset, TopicPartition};
 use records::Batches;
+use sim_world::{Rng, SimEnv};
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::{FetchRequest, Records};
 
 use super::{REQUEST_TIMEOUT, SharedTopic, WorkloadContext};
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 use crate::value::Value;
 
 /// A reader's maximum pause between two polls.

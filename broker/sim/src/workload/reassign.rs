@@ -7,14 +7,13 @@ use std::time::Duration;
 use client::{Client, ClientError};
 use model::{ErrorCode, NodeId, TopicPartition};
 use parking_lot::Mutex;
+use sim_world::{Rng, SimEnv};
 use wire::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
 use wire::elect_leaders_request::TopicPartitions;
 use wire::{AlterPartitionReassignmentsRequest, ElectLeadersRequest};
 
 use super::{REQUEST_TIMEOUT, SharedTopic, WorkloadContext};
 use crate::agreement::Agreement;
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 
 /// The maximum pause between two changes.
 const PAUSE_MAX: Duration = Duration::from_secs(2);

@@ -7,11 +7,11 @@ use std::time::Duration;
 use client::{GroupMember, GroupStatus};
 use env::Env;
 use parking_lot::Mutex;
+use sim_world::SimEnv;
 
 use super::group::member;
 use super::{SharedTopic, WorkloadContext};
 use crate::cluster::POLL_INTERVAL;
-use crate::sim_env::SimEnv;
 
 /// How long each step may take in a healthy cluster, in which coordinators still move.
 const STEP_LIMIT: Duration = Duration::from_secs(30);

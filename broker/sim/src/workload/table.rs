@@ -12,12 +12,12 @@ use env::Env;
 use model::TopicPartition;
 use parking_lot::Mutex;
 use records::{BatchBuilder, Compression};
+use sim_world::SimEnv;
 
 use super::WorkloadContext;
 use super::read::{bounds, read_to_end};
 use super::restored::{KeyedWrite, KeyedWrites};
 use super::write::produce;
-use crate::sim_env::SimEnv;
 use crate::value::Value;
 
 /// How many keys there are at a time.

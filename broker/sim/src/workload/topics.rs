@@ -16,11 +16,10 @@ use env::Env;
 use model::{ErrorCode, Offset, PartitionIndex, TopicPartition, Uuid};
 use parking_lot::Mutex;
 use records::Compression;
+use sim_world::{Rng, SimEnv};
 
 use super::WorkloadContext;
 use super::write::{batch_of, produce};
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 use crate::value::Value;
 
 /// The name prefix of these topics.

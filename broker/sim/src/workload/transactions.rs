@@ -22,11 +22,10 @@ use client::{Client, IsolationLevel, OffsetSpec, UpgradeType};
 use env::Env;
 use futures::future::join_all;
 use model::{Offset, TopicPartition};
+use sim_world::{Rng, SimEnv};
 
 use super::{SharedTopic, WorkloadContext, await_empty_group};
 use crate::plan::Plan;
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 use history::TransactionHistory;
 use owners::Owners;
 

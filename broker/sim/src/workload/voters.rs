@@ -4,11 +4,10 @@ use std::time::Duration;
 
 use client::{Client, ClientError, ControllerListener};
 use model::{NodeId, Uuid};
+use sim_world::{Rng, SimEnv};
 
 use super::WorkloadContext;
 use crate::cluster::{CONTROLLER_PORT, host_name};
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 
 /// The maximum pause between two changes.
 const PAUSE_MAX: Duration = Duration::from_secs(5);

@@ -7,12 +7,11 @@ use client::{Client, ClientError, Lane, Producer, ProducerConfig, ProducerRecord
 use env::Env;
 use model::{Offset, ProducerEpoch, ProducerId, TimestampMs, TopicPartition, Uuid};
 use records::{BatchBuilder, Compression};
+use sim_world::{Rng, SimEnv};
 use wire::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 
 use super::{REQUEST_TIMEOUT, SharedTopic, WRITE_PAUSE_MAX, WorkloadContext};
 use crate::planted::Planted;
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 use crate::value::Value;
 
 /// A writer's maximum pause after a failure.

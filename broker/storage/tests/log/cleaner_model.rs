@@ -25,7 +25,7 @@ use records::{
     BatchBuilder, BatchHeader, Batches, Compression, ControlRecordType, DECOMPRESSED_BYTES_MAX, EndTxnMarker,
     RecordIter,
 };
-use sim::{Host, Rng, SimEnv, World};
+use sim_world::{Host, Rng, SimEnv, World};
 use tokio::sync::oneshot;
 
 use crate::{After, START};
@@ -716,7 +716,7 @@ async fn open_at(
     Arc::new(Mutex::new(log.open().await.unwrap()))
 }
 
-async fn read_parts(parts: &[Part<sim::SimFile>]) -> Bytes {
+async fn read_parts(parts: &[Part<sim_world::SimFile>]) -> Bytes {
     let mut bytes = BytesMut::new();
     for part in parts {
         match part {

@@ -6,7 +6,7 @@ use env::{File, Part};
 use ottla_storage::{Log, ReadError, ReadRequest};
 use parking_lot::Mutex;
 use records::{Batches, ControlRecordType, DECOMPRESSED_BYTES_MAX, Record, RecordIter};
-use sim::SimEnv;
+use sim_world::SimEnv;
 
 /// The records from the log start offset to the last stable offset.
 pub async fn read_committed(log: &Mutex<Log<SimEnv>>) -> Result<Vec<Record>, ReadError> {

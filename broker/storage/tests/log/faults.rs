@@ -217,7 +217,7 @@ fn a_truncation_that_cannot_be_synced_fails_the_log() {
         let log = open(&host.boot(), &config(), START, After::Crash).await;
         log.append(&[1, 2]).await;
         log.append(&[3, 4]).await;
-        host.fail_disk(sim::DiskFault::Sync, 1);
+        host.fail_disk(sim_world::DiskFault::Sync, 1);
         let error = ottla_storage::truncate_to(&log.log, Offset(2), || true).await.unwrap_err();
         assert!(error.to_string().contains(".log"), "{error}");
         assert!(log.log.lock().failure().is_some());

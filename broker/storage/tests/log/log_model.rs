@@ -16,7 +16,7 @@ use ottla_storage::{
 };
 use parking_lot::Mutex;
 use records::{BatchBuilder, BatchHeader, Batches, Compression};
-use sim::{DiskFault, Host, Rng, SimEnv, World};
+use sim_world::{DiskFault, Host, Rng, SimEnv, World};
 
 use crate::{After, START};
 
@@ -677,7 +677,7 @@ async fn other_log(env: &SimEnv) -> Arc<Mutex<Log<SimEnv>>> {
     Arc::new(Mutex::new(log.open().await.unwrap()))
 }
 
-async fn read_parts(parts: &[Part<sim::SimFile>]) -> Bytes {
+async fn read_parts(parts: &[Part<sim_world::SimFile>]) -> Bytes {
     use env::File;
     let mut bytes = BytesMut::new();
     for part in parts {

@@ -1,7 +1,7 @@
 //! A lost segment file keeps its offsets and is repaired, and a deleted one is not missed.
 
 use ottla_storage::{RepairError, Unrecoverable};
-use sim::Host;
+use sim_world::Host;
 
 use super::repair::on_host;
 use super::*;

@@ -31,7 +31,7 @@ use ottla_storage::{
 };
 use parking_lot::Mutex;
 use records::BatchBuilder;
-use sim::{SimEnv, World};
+use sim_world::{SimEnv, World};
 
 const DIR: &str = "/data/orders-0";
 const START: LogCheckpoint = LogCheckpoint {
@@ -600,7 +600,7 @@ fn records_after_a_failed_fsync_are_durable_once_flushed() {
                 ottla_storage::flush(&log.log, Offset(end)).await.unwrap();
             }
             log.append(&[4]).await;
-            host.fail_disk(sim::DiskFault::Sync, 1);
+            host.fail_disk(sim_world::DiskFault::Sync, 1);
             ottla_storage::flush(&log.log, Offset(4)).await.unwrap_err();
         });
 

@@ -2,7 +2,7 @@
 
 use ottla_storage::{RepairError, Unrecoverable};
 use records::Batches;
-use sim::Host;
+use sim_world::Host;
 
 use super::*;
 use crate::batch_layout::*;
@@ -327,7 +327,7 @@ fn arbitrary_garbage_is_never_kept_as_a_batch() {
             let (log, whole) = written(&env, &config()).await;
             let checkpoint = log.log.lock().checkpoint();
 
-            let mut rng = sim::Rng::new(seed);
+            let mut rng = sim_world::Rng::new(seed);
             let start = rng.below(whole.len() as u64);
             let size_bytes = 1 << rng.below(11);
             for position in start..(start + size_bytes).min(whole.len() as u64) {

@@ -3,7 +3,7 @@
 use ottla_storage::{CleanerConfig, CleanupPolicy, ProducerState, Unrecoverable};
 use records::ControlRecordType::{Abort, Commit};
 use records::{Batches, ControlRecordType};
-use sim::{Host, Rng};
+use sim_world::{Host, Rng};
 
 use super::*;
 use crate::batch_layout::*;

@@ -61,7 +61,7 @@ pub fn check(context: &Context, selection: Selection, checks: &mut Checks) -> Re
 }
 
 impl Executables {
-    /// Builds what the stage `test` builds. Selecting packages would compile their dependencies again.
+    /// Builds what the stage `test` builds.
     fn build(context: &Context) -> Result<Executables> {
         const NAME: &str = "cargo test --no-run";
         let mut cargo = context.cargo(&[

@@ -7,13 +7,12 @@ use std::time::Duration;
 use client::{Client, ClientError, GroupMember, GroupStatus};
 use env::Env;
 use model::{ErrorCode, Instant, PartitionIndex, TopicPartition};
+use sim_world::{Rng, SimEnv};
 use wire::ConsumerGroupHeartbeatRequest;
 use wire::consumer_group_heartbeat_request::TopicPartitions;
 
 use super::{GROUP, Transactions};
 use crate::plan::CONSUMER_SESSION_TIMEOUT;
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 use crate::workload::coordinator::Coordinator;
 use crate::workload::group;
 

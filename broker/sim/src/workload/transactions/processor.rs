@@ -7,6 +7,7 @@ use std::time::Duration;
 use client::{Client, ClientError, Fetcher};
 use env::Env;
 use model::{Offset, PartitionIndex, TopicPartition};
+use sim_world::{Rng, SimEnv};
 use wire::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
 use wire::{OffsetFetchRequest, OffsetFetchResponse};
 
@@ -15,8 +16,6 @@ use super::producer::{Protocol, TransactionalProducer};
 use super::reader::{check_committed, committed_fetcher};
 use super::{GROUP, OPEN_LIMIT, Transactions};
 use crate::plan::CONSUMER_SESSION_TIMEOUT;
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 use crate::value::Value;
 use crate::workload::coordinator::{BACKOFF, Coordinator, first_error};
 

@@ -9,6 +9,7 @@ use client::{Client, ClientError};
 use env::Env;
 use model::{ErrorCode, Offset, ProducerEpoch, ProducerId, TopicPartition};
 use records::BatchBuilder;
+use sim_world::{Rng, SimEnv};
 use wire::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
 use wire::txn_offset_commit_request::{TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic};
 use wire::{
@@ -19,8 +20,6 @@ use wire::{
 use super::history::TransactionId;
 use super::member::Membership;
 use super::{GROUP, LEDGER_TOPIC, OPEN_LIMIT, Transactions};
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 use crate::value::Value;
 use crate::workload::DEADLINE;
 use crate::workload::coordinator::{BACKOFF, Coordinator, first_error, is_retriable};

@@ -6,10 +6,9 @@ use std::time::Duration;
 use client::{Client, FetchedPartition, Fetcher, FetcherConfig, IsolationLevel};
 use env::Env;
 use model::{Offset, TopicPartition};
+use sim_world::{Rng, SimEnv};
 
 use super::{CHECK_INTERVAL, Transactions};
-use crate::rng::Rng;
-use crate::sim_env::SimEnv;
 use crate::value::Value;
 use crate::workload::read::{PAUSE_MAX, bounds, fetcher_config, read_to_end};
 

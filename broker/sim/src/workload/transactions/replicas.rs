@@ -8,12 +8,12 @@ use client::{Client, IsolationLevel, Lane};
 use env::Env;
 use model::{NodeId, Offset, ProducerId, TopicPartition, Uuid};
 use records::{Batches, ControlRecordType, DECOMPRESSED_BYTES_MAX, Record, RecordIter};
+use sim_world::SimEnv;
 use wire::fetch_request::{FetchPartition, FetchTopic};
 use wire::fetch_response::PartitionData;
 use wire::{FetchRequest, Records};
 
 use super::{CHECK_INTERVAL, LEDGER_TOPIC, OPEN_LIMIT, Transactions, latest_offset};
-use crate::sim_env::SimEnv;
 use crate::value::Value;
 use crate::workload::REQUEST_TIMEOUT;
 

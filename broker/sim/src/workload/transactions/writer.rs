@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use client::ClientError;
+use sim_world::Rng;
 
 use super::Transactions;
 use super::producer::{Protocol, TransactionalProducer};
-use crate::rng::Rng;
 use crate::value::Value;
 use crate::workload::WRITE_PAUSE_MAX;
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use env::{Conn, ConnReader, ConnWriter, Disk, Env, File, FileOf, Listener, Net, OpenMode, Part, machine};
-use ottla_sim::{Rng, World};
+use ottla_sim_world::{Rng, World};
 
 /// The result of a call.
 #[derive(Debug, PartialEq, Eq)]

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use env::{Conn, ConnReader, ConnWriter, Disk, Env, File, Listener, Net, OpenMode, Part, timeout};
-use ottla_sim::{DiskFault, Host, SimConn, SimEnv, SimFile, World};
+use ottla_sim_world::{DiskFault, Host, SimConn, SimEnv, SimFile, World};
 
 const PORT: u16 = 9092;
 

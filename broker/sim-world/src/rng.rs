@@ -67,7 +67,7 @@ impl Rng {
 }
 
 /// Sorts the items of a hash table, so that their order is the same in every run.
-pub(crate) fn sorted<T: Ord>(items: impl IntoIterator<Item = T>) -> Vec<T> {
+pub fn sorted<T: Ord>(items: impl IntoIterator<Item = T>) -> Vec<T> {
     let mut items = Vec::from_iter(items);
     items.sort_unstable();
     items

@@ -158,12 +158,10 @@ impl DiskState {
         }
     }
 
-    #[cfg(feature = "node")]
     pub(crate) fn ignore_syncs(&mut self) {
         self.ignores_syncs = true;
     }
 
-    #[cfg(feature = "node")]
     pub(crate) fn lose_writes(&mut self, dir_prefix: &'static str) {
         self.lossy_dirs = Some(dir_prefix);
     }

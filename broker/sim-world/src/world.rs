@@ -611,14 +611,12 @@ impl Host {
     }
 
     /// Makes all further syncs report success without doing anything.
-    #[cfg(feature = "node")]
-    pub(crate) fn ignore_syncs(&self) {
+    pub fn ignore_syncs(&self) {
         self.shared.lock().hosts[self.id].disk.ignore_syncs();
     }
 
     /// Silently drops some writes to the logs whose directory names start with `dir_prefix`.
-    #[cfg(feature = "node")]
-    pub(crate) fn lose_writes(&self, dir_prefix: &'static str) {
+    pub fn lose_writes(&self, dir_prefix: &'static str) {
         self.shared.lock().hosts[self.id].disk.lose_writes(dir_prefix);
     }
 }
@@ -711,7 +709,6 @@ impl Shared {
         let mut future = task.future.take().expect("a task is not polled re-entrantly");
         let waker = task.waker.clone();
         task.handle.queued.store(false, Ordering::Relaxed);
-        #[cfg(feature = "node")]
         let _at = tracing::enabled!(tracing::Level::ERROR).then(|| {
             let host =
                 state.processes.get(&state.tasks[&id].process).map(|process| &state.hosts[process.host]);
