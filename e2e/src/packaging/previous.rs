@@ -11,12 +11,12 @@ use crate::harness::programs::{BUILD_LIMIT, Build};
 use crate::harness::{cache, process};
 
 /// The commit of the previous release.
-const COMMIT: &str = "cb2ea9e896a84741709e2cb07e94914ed16ad843";
+const COMMIT: &str = "2a1628ebd42e1aeadcc0586e16f4691184108371";
 const HISTORY_NEEDED: &str = "the whole history is needed: git fetch --unshallow";
 /// The programs of its image, in which the registry is a link to `ottla`.
 const PROGRAMS: [&str; 5] = ["ottla", "ottla-agent", "ottla-broker", "ottla-mirror", "ottla-operator"];
 /// The image tag that its chart installs.
-pub const TAG: &str = "0.3.0";
+pub const TAG: &str = "0.4.0";
 
 /// Unpacks its chart, and returns the chart's directory.
 pub fn chart(context: &Context) -> Result<PathBuf> {

@@ -24,7 +24,7 @@ const SOURCES: [&str; 7] = [
 ];
 const HASH_DIGITS: usize = 12;
 
-/// The version and a hash, such as `0.4.0-3f9a1c0b7e52`. The hash covers the sources, the compiler and the profile, so
+/// The version and a hash, such as `0.5.0-3f9a1c0b7e52`. The hash covers the sources, the compiler and the profile, so
 /// that the images of all architectures share it. For prebuilt programs it covers the programs.
 pub fn for_build(context: &Context) -> Result<String> {
     let mut listing = String::new();

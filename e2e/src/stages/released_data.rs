@@ -51,11 +51,20 @@ pub fn run(context: &Context) -> Result<Tally> {
         process::unpack(&archive, &unpacked)?;
         for sample in entries(&unpacked)? {
             let name = format!("{} of {} is read back whole", name_of(&sample), name_of(&archive));
-            let read = if sample.join(EXPECTED).exists() { read_back } else { read_back_first };
-            checks.check(name, read(context, &sample));
+            let outcome = if sample.join(EXPECTED).exists() {
+                read_back(context, &sample, released_pin(&archive))
+            } else {
+                read_back_first(context, &sample)
+            };
+            checks.check(name, outcome);
         }
     }
     Ok(checks.tally())
+}
+
+/// The pinned recovery point of an archive's buckets, if they have pins.
+fn released_pin(archive: &Path) -> &'static str {
+    if archive.ends_with("volumes-2a1628e.tar.gz") { "pin:sample" } else { "pin:released" }
 }
 
 fn start(context: &Context, sample: &Path) -> Result<Up> {
@@ -66,7 +75,7 @@ fn start(context: &Context, sample: &Path) -> Result<Up> {
     Ok(up)
 }
 
-fn read_back(context: &Context, sample: &Path) -> Result<()> {
+fn read_back(context: &Context, sample: &Path, pin: &str) -> Result<()> {
     let expected: Vec<Expected> = serde_json::from_slice(&fs::read(sample.join(EXPECTED))?)?;
     ensure!(!expected.is_empty(), "{EXPECTED} has no command");
     let check = |Expected { command, output, .. }: &Expected| {
@@ -83,7 +92,7 @@ fn read_back(context: &Context, sample: &Path) -> Result<()> {
         restore(context, &buckets, &expected, &[]).context("the released bucket")?;
 
         if entries(&buckets)?.iter().any(|bucket| bucket.join("pins").exists()) {
-            restore(context, &buckets, &expected, &["--point", "pin:released", "--exact"])
+            restore(context, &buckets, &expected, &["--point", pin, "--exact"])
                 .context("the released pin")?;
         }
     }

@@ -8,7 +8,7 @@ permissions:
   contents: read
 env:
   FLEET: fleet
-  OTTLA_URL: https://downloads.example.com/ottla-0.4.0-x86_64-linux.tar.gz    # the version of your operator
+  OTTLA_URL: https://downloads.example.com/ottla-0.5.0-x86_64-linux.tar.gz    # the version of your operator
 jobs:
   plan:
     runs-on: ubuntu-24.04             # has kubectl

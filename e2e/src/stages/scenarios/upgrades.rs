@@ -21,9 +21,9 @@ const SHARE_GROUP: &str = "workers";
 /// Features with their levels.
 type Levels = &'static [(&'static str, i64)];
 
-/// The highest that the previous release supports.
+/// The levels of a cluster that the previous release has created.
 const PREVIOUS_LEVELS: Levels = &[("metadata.version", 30), ("share.version", 1), ("streams.version", 1)];
-/// Those of this release that can be lowered again.
+/// Higher levels that can be lowered again.
 const NEW_LEVELS: Levels = &[("share.version", 2)];
 const WITHOUT_GROUPS: Levels = &[("share.version", 0), ("streams.version", 0)];
 

@@ -1,4 +1,4 @@
-//! Switches on what the previous release lacks, in both clusters, and checks that each feature has its effect.
+//! Switches on the optional features of 0.4.0, in both clusters, and checks that each feature has its effect.
 
 use std::fs;
 
@@ -13,7 +13,7 @@ use crate::stages::scenarios::secure::entry;
 use crate::stages::service_accounts::Login;
 use crate::stages::tiered_kubernetes::{apply, patch};
 
-pub const ENABLED: Step = ("this release's features are switched on, and work", enabled);
+pub const ENABLED: Step = ("the optional features are switched on, and work", enabled);
 
 const QUEUE: &str = "dlq.shipping";
 const ACCOUNT: &str = "reports";
