@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 
-import { call, column, eventually, file, inspect, ottla, serve, shows, start, stop, up, visit } from "./support.js";
+import { call, column, eventually, file, inspect, ottla, serve, shows, signalPart, start, stop, up, visit } from "./support.js";
 
 const ready = await up("shop.yaml");
 const { url } = ready.console;
@@ -132,7 +132,7 @@ test("no page is wider than a phone", SLOW, async (t) => {
 });
 
 test("frozen brokers are not counted, although without a quorum they are never fenced", SLOW, async () => {
-  const signal = (name) => ready.nodes.slice(1, 3).forEach(({ pid }) => process.kill(pid, name));
+  const signal = (name) => ready.nodes.slice(1, 3).forEach(({ pid }) => signalPart(pid, name));
   signal("SIGSTOP");
   try {
     await eventually(async () => {
@@ -162,7 +162,7 @@ test("transaction markers are no lag, and a link whose worker has stopped has no
     assert.deepEqual([row.lag, row.offsetLag, (await ask("group", { group: "billing" })).lag], [lag, lag + 1, lag]);
     await eventually(async () => assert.deepEqual((await ask("topic", { topic: "shop.payments" })).groups, [["billing", lag]]));
   }
-  const signal = (name) => own.links.forEach(({ workers }) => process.kill(workers[0].pid, name));
+  const signal = (name) => own.links.forEach(({ workers }) => signalPart(workers[0].pid, name));
   const page = await visit(t, `${own.console.url}/#/standby/links`);
   await shows(page, "A promotion would finish soon");
   signal("SIGSTOP");

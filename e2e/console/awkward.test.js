@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { call, column, eventually, file, ottla, shows, up, visit } from "./support.js";
+import { call, column, eventually, file, ottla, shows, signalPart, up, visit } from "./support.js";
 
 const ready = await up("shop.yaml");
 const { url } = ready.console;
@@ -22,11 +22,11 @@ async function step(query, { cursor, topicId } = {}) {
 }
 
 async function whileStopped(pid, action) {
-  process.kill(pid, "SIGSTOP");
+  signalPart(pid, "SIGSTOP");
   try {
     return await action();
   } finally {
-    process.kill(pid, "SIGCONT");
+    signalPart(pid, "SIGCONT");
   }
 }
 

@@ -7,7 +7,7 @@ import { createServer } from "node:net";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { call, column, eventually, file, inspect, ottla, scratch, serve, shows, stop, up, visit } from "./support.js";
+import { call, column, eventually, file, inspect, ottla, scratch, serve, shows, signalPart, stop, up, visit } from "./support.js";
 
 const CLUSTER = `{apiVersion: ottla.dev/v1alpha1, kind: KafkaCluster, metadata: {name: one}, spec: {
   pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi}}],
@@ -35,12 +35,12 @@ test("an empty cluster, lost brokers and a lost console each say what to do", as
   const page = await visit(t, ready.console.url, { colorScheme: "dark" });
   await shows(page, "No topics yet");
   await inspect(page, "empty");
-  process.kill(ready.nodes[0].pid, "SIGSTOP");
+  signalPart(ready.nodes[0].pid, "SIGSTOP");
   try {
     await shows(page, /Connection lost.*No broker returned/);
     await inspect(page, "lost-brokers");
   } finally {
-    process.kill(ready.nodes[0].pid, "SIGCONT");
+    signalPart(ready.nodes[0].pid, "SIGCONT");
   }
   await page.getByText("Connection lost").waitFor({ state: "hidden" });
   await stop(ready.child);
@@ -94,7 +94,7 @@ test("a reassignment and a stopped broker are shown, and a search admits what it
   await shows(page, "lonely-0");
   await shows(page, / of 9\.\d MiB/);
 
-  process.kill(ready.nodes[2].pid, "SIGSTOP");
+  signalPart(ready.nodes[2].pid, "SIGSTOP");
   try {
     await shows(page, "Restarting or down");
     await inspect(page, "dark-changes");
@@ -110,6 +110,6 @@ test("a reassignment and a stopped broker are shown, and a search admits what it
     assert.equal(await page.getByText("No record matches").count(), 0);
     await inspect(page, "dark-incomplete");
   } finally {
-    process.kill(ready.nodes[2].pid, "SIGCONT");
+    signalPart(ready.nodes[2].pid, "SIGCONT");
   }
 });

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { call, clusterStatus, column, eventually, file, inspectBothWidths, ottla, shows, stop, up, visit } from "./support.js";
+import { call, clusterStatus, column, eventually, file, inspectBothWidths, ottla, shows, signalPart, stop, up, visit } from "./support.js";
 
 const ready = await up("shop.yaml");
 const { url } = ready.console;
@@ -77,8 +77,8 @@ test("a link whose worker is frozen is a problem of its target", SLOW, async (t)
   assert.equal(clusterStatus("-b", bootstrap).exitCode, 0);
 
   const { pid } = ready.links[0].workers[0];
-  process.kill(pid, "SIGSTOP");
-  t.after(() => process.kill(pid, "SIGCONT"));
+  signalPart(pid, "SIGSTOP");
+  t.after(() => signalPart(pid, "SIGCONT"));
   await bothReport(url, "standby", bootstrap, "LinkWithoutWorker");
 });
 
@@ -90,7 +90,7 @@ test("a voter that does not fetch is a problem, although every broker is ready",
 
   const { voters, leader } = clusterStatus("-b", own.bootstrap).quorum;
   const { pid } = own.nodes.find(({ id }) => voters.includes(id) && id !== leader);
-  process.kill(pid, "SIGSTOP");
-  t.after(() => process.kill(pid, "SIGCONT"));
+  signalPart(pid, "SIGSTOP");
+  t.after(() => signalPart(pid, "SIGCONT"));
   await bothReport(own.console.url, "shop", own.bootstrap, "VoterNotFetching");
 });

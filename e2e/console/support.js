@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -33,6 +33,15 @@ export async function stop(child) {
   if (child.exitCode !== null || child.signalCode !== null) return;
   child.kill("SIGINT");
   await once(child, "exit");
+}
+
+/** Signals a node or a worker of `ottla up`. Fails if that has exited, because its pid may have been reused. */
+export function signalPart(pid, signal) {
+  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+  const parent = Number(stat.slice(stat.lastIndexOf(") ")).split(" ")[2]);
+  const running = children.filter((child) => child.exitCode === null && child.signalCode === null);
+  assert.ok(running.some((child) => child.pid === parent), `process ${pid} is no longer a child of ottla up`);
+  process.kill(pid, signal);
 }
 
 /** Starts a command of `ottla` that keeps running. */

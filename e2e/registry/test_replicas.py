@@ -22,6 +22,17 @@ def start(stack, config):
     return stack.enter_context(subprocess.Popen(arguments, stdin=subprocess.PIPE))
 
 
+def kill_node(up, node):
+    """Kills a node of `ottla up`. Fails if it has exited, because its pid may have been reused."""
+    pidfd = os.pidfd_open(node["pid"])
+    try:
+        command = Path(f"/proc/{node['pid']}/cmdline").read_text()
+        assert up["dataDir"] in command, f"process {node['pid']} is no longer a node of the cluster"
+        signal.pidfd_send_signal(pidfd, signal.SIGKILL)
+    finally:
+        os.close(pidfd)
+
+
 def configure(registry, directory):
     with socket.create_server(("127.0.0.1", 0)) as free:
         url = f"https://127.0.0.1:{free.getsockname()[1]}"
@@ -66,7 +77,7 @@ def test_no_id_is_handed_out_twice_and_reads_follow_writes(up, login, tmp_path):
                 progress()
                 processes[0].kill()
                 processes[0].wait()
-                os.kill(node["pid"], signal.SIGKILL)
+                kill_node(up, node)
                 processes[0] = start(stack, replicas[1]["config"])
             progress()
         finally:

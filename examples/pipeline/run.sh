@@ -11,9 +11,19 @@ exec 9>data/lock
 flock --nonblock 9 || { echo "run.sh: the pipeline already runs in $PWD; stop that one first" >&2; exit 1; }
 names=() pids=()
 
+# Whether a part still runs. The shell's jobs tell, because the pid of a part that has exited may have been reused.
+is_running() {
+  local pid
+  for pid in $(jobs -pr); do
+    [[ $pid == "$1" ]] && return 0
+  done
+  return 1
+}
+
 stop() {
   trap '' INT TERM HUP
   for ((index = ${#pids[@]} - 1; index >= 0; index--)); do
+    is_running "${pids[index]}" || continue
     kill "${pids[index]}" 2>/dev/null || true
     wait "${pids[index]}" || true
   done
@@ -32,7 +42,7 @@ start() {
 check() {
   sleep 0.2
   for index in "${!pids[@]}"; do
-    kill -0 "${pids[index]}" 2>/dev/null && continue
+    is_running "${pids[index]}" && continue
     tail -n 20 "data/logs/${names[index]}.log" >&2
     echo "run.sh: ${names[index]} has exited; see $PWD/data/logs/${names[index]}.log" >&2
     exit 1

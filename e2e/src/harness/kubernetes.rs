@@ -32,10 +32,10 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Subcommand, ValueEnum};
 
-use self::instance::{Instance, ProcessId, Registry};
+use self::instance::{Instance, Registry};
 use self::supervisor::Request;
 use super::context::Context;
-use super::process::{self, Output};
+use super::process::{self, Output, ProcessId};
 use super::require;
 
 pub use self::pki::KeyRotation;

@@ -4,6 +4,14 @@
 //! dropped, when this program is interrupted ([`terminate_all_on_signals`]), or when it panics. Signals go to the pid, never to
 //! a name, and SIGTERM comes first so that a process can stop its own children. If this program is killed, a [`guard`]
 //! process cleans up.
+//!
+//! No signal goes to a pid that may have been reused: [`group`] ensures that for our children, and [`ProcessId`] for
+//! other processes.
+
+mod group;
+mod id;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -16,7 +24,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
-use rustix::process::{Pid, Signal};
+use rustix::process::Signal;
+
+use self::group::Group;
+pub use self::id::ProcessId;
 
 /// The polling interval of a wait.
 pub const POLL: Duration = Duration::from_millis(10);
@@ -29,8 +40,6 @@ const GRACE: Duration = Duration::from_secs(3);
 /// Whether an interruption is the normal way for the command to exit.
 static INTERRUPTION_EXPECTED: AtomicBool = AtomicBool::new(false);
 
-/// The running process groups, by the pid of their leader.
-static LIVE: Mutex<BTreeSet<u32>> = Mutex::new(BTreeSet::new());
 /// Directories to remove when interrupted.
 static SCRATCH: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 /// The guard process, which detects the exit of this one.
@@ -40,9 +49,8 @@ static GUARD: Mutex<Option<Child>> = Mutex::new(None);
 #[derive(Debug)]
 pub struct Process {
     name: String,
-    child: Child,
+    group: Group,
     log: PathBuf,
-    status: Option<ExitStatus>,
 }
 
 /// The exit status and output of a finished command.
@@ -80,8 +88,8 @@ impl Process {
         let out =
             File::options().create(true).append(true).open(log).with_context(|| log.display().to_string())?;
         command.stdin(Stdio::null()).stdout(out.try_clone()?).stderr(out);
-        let child = spawn(name, command)?;
-        Ok(Process { name: name.to_owned(), child, log: log.to_owned(), status: None })
+        let group = Group::spawn(name, command)?;
+        Ok(Process { name: name.to_owned(), group, log: log.to_owned() })
     }
 
     /// Starts `command` with pipes to its standard input and output; its errors go to the file `log`.
@@ -91,14 +99,16 @@ impl Process {
         log: &Path,
     ) -> Result<(Process, ChildStdin, ChildStdout)> {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(File::create(log)?);
-        let mut child = spawn(name, command)?;
-        let stdin = child.stdin.take().expect("piped");
-        let stdout = child.stdout.take().expect("piped");
-        Ok((Process { name: name.to_owned(), child, log: log.to_owned(), status: None }, stdin, stdout))
+        let mut group = Group::spawn(name, command)?;
+        let pipes = group.take_pipes();
+        let stdin = pipes.stdin.expect("piped");
+        let stdout = pipes.stdout.expect("piped");
+        Ok((Process { name: name.to_owned(), group, log: log.to_owned() }, stdin, stdout))
     }
 
+    /// Its pid, which no other process can have until this one is [killed](Process::kill) or dropped.
     pub fn id(&self) -> u32 {
-        self.child.id()
+        self.group.id()
     }
 
     /// The file that holds its output.
@@ -108,16 +118,12 @@ impl Process {
 
     /// Its exit status, if it has exited.
     pub fn status(&mut self) -> Result<Option<ExitStatus>> {
-        if self.status.is_none() {
-            self.status = self.child.try_wait()?;
-        }
-        Ok(self.status)
+        Ok(self.group.status()?)
     }
 
     /// Sends `signal` to the process alone.
     pub fn signal(&self, signal: Signal) -> Result<()> {
-        rustix::process::kill_process(pid(self.id()), signal)
-            .with_context(|| format!("signal {signal:?} to {}", self.name))
+        self.group.signal_leader(signal).with_context(|| format!("cannot send {signal:?} to {}", self.name))
     }
 
     /// Waits for it to exit. Fails after `limit`.
@@ -149,20 +155,18 @@ impl Process {
 
     /// Kills its process group with SIGKILL.
     pub fn kill(&mut self) -> Result<ExitStatus> {
-        kill_group(self.id());
-        self.wait(Duration::from_secs(30))
+        self.group.kill();
+        self.wait(Duration::from_secs(30))?;
+        Ok(self.group.reap()?)
     }
 }
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // Let the process stop its own children first.
+        // Let the process stop its own children first. The drop of `group` then kills what is left.
         if matches!(self.status(), Ok(None)) && self.signal(Signal::TERM).is_ok() {
             let _ = self.wait(GRACE);
         }
-        kill_group(self.id());
-        let _ = self.child.wait();
-        forget(self.id());
     }
 }
 
@@ -174,21 +178,20 @@ pub fn run(name: &str, command: &mut Command, limit: Duration) -> Result<Output>
 /// [`run`] with a standard input.
 pub fn run_with_input(name: &str, command: &mut Command, input: Stdio, limit: Duration) -> Result<Output> {
     command.stdin(input).stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = spawn(name, command)?;
-    let stdout = reader(child.stdout.take());
-    let stderr = reader(child.stderr.take());
+    let mut group = Group::spawn(name, command)?;
+    let pipes = group.take_pipes();
+    let stdout = reader(pipes.stdout);
+    let stderr = reader(pipes.stderr);
     let deadline = Instant::now() + limit;
 
     let mut exit = None;
     while exit.is_none() && Instant::now() < deadline {
-        exit = child.try_wait()?;
+        exit = group.status()?;
         std::thread::sleep(POLL);
     }
 
-    // Also kill anything left in its group, so that the pipes close.
-    kill_group(child.id());
-    let status = child.wait()?;
-    forget(child.id());
+    // This also kills anything left in its group, so that the pipes close.
+    let status = group.reap()?;
 
     let stdout = join(stdout);
     let stderr = join(stderr);
@@ -200,8 +203,8 @@ pub fn run_with_input(name: &str, command: &mut Command, input: Stdio, limit: Du
 
 /// Runs `command` with inherited output, so that the user sees its progress. Fails unless it succeeds within `limit`.
 pub fn run_visibly(name: &str, command: &mut Command, limit: Duration) -> Result<()> {
-    let child = spawn(name, command.stdin(Stdio::null()))?;
-    let status = Process { name: name.to_owned(), child, log: PathBuf::new(), status: None }.wait(limit)?;
+    let group = Group::spawn(name, command.stdin(Stdio::null()))?;
+    let status = Process { name: name.to_owned(), group, log: PathBuf::new() }.wait(limit)?;
     if !status.success() {
         bail!("{name} failed ({status}); see its output above");
     }
@@ -280,14 +283,16 @@ pub fn guard() {
     let mut scratch = Vec::new();
     for line in std::io::stdin().lines().map_while(Result::ok) {
         match line.split_once(' ') {
-            Some(("started", id)) => live.extend(id.parse::<u32>()),
+            Some(("started", id)) => live.extend(id.parse::<ProcessId>()),
             Some(("ended", id)) => live.retain(|known| known.to_string() != id),
             Some(("scratch", dir)) => scratch.push(PathBuf::from(dir)),
             _ => {}
         }
     }
 
-    live.into_iter().for_each(kill_group);
+    for leader in live {
+        leader.signal_group(Signal::KILL);
+    }
     for dir in scratch {
         let _ = std::fs::remove_dir_all(dir);
     }
@@ -328,55 +333,12 @@ pub fn expect_interruption() {
 }
 
 fn terminate_all() {
-    let live = LIVE.lock().map(|live| live.clone()).unwrap_or_default();
-    for id in &live {
-        let _ = rustix::process::kill_process_group(pid(*id), Signal::TERM);
-    }
+    group::terminate_all(GRACE);
 
-    let deadline = Instant::now() + GRACE;
-    while live.iter().any(|id| is_running(*id)) && Instant::now() < deadline {
-        std::thread::sleep(POLL);
-    }
-
-    live.into_iter().for_each(kill_group);
     let scratch = SCRATCH.lock().map(|dirs| dirs.clone()).unwrap_or_default();
     for dir in scratch {
         let _ = std::fs::remove_dir_all(dir);
     }
-}
-
-fn spawn(name: &str, command: &mut Command) -> Result<Child> {
-    // The lock is held so that an interruption either sees the child or prevents it.
-    let mut live = LIVE.lock().expect("live processes");
-    let child = command
-        .process_group(0)
-        .spawn()
-        .with_context(|| format!("{name}: cannot start {}", command.get_program().display()))?;
-    live.insert(child.id());
-    notify_guard(format_args!("started {}", child.id()));
-    Ok(child)
-}
-
-fn forget(id: u32) {
-    if let Ok(mut live) = LIVE.lock() {
-        live.remove(&id);
-    }
-    notify_guard(format_args!("ended {id}"));
-}
-
-fn kill_group(id: u32) {
-    // An error means that the group no longer exists.
-    let _ = rustix::process::kill_process_group(pid(id), Signal::KILL);
-}
-
-/// Whether a child is running and not a zombie.
-fn is_running(id: u32) -> bool {
-    std::fs::read_to_string(format!("/proc/{id}/stat"))
-        .is_ok_and(|stat| stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with('Z')))
-}
-
-fn pid(id: u32) -> Pid {
-    Pid::from_raw(id as i32).expect("a child's id is positive")
 }
 
 type Reader = std::thread::JoinHandle<Vec<u8>>;

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use client::{Client, ClientConfig};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::Value;
 
 use super::context::Context;
-use super::process::{self, Output, Process};
+use super::process::{self, Output, Process, ProcessId};
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -21,6 +21,8 @@ pub struct Up {
     cli: PathBuf,
     /// The JSON line that it printed when it became ready.
     ready: Value,
+    /// The processes that `ready` lists, identified at that time.
+    children: Vec<ProcessId>,
 }
 
 impl Up {
@@ -41,13 +43,21 @@ impl Up {
             let whole = text.split_inclusive('\n').find(|line| line.starts_with('{') && line.ends_with('\n'));
             whole.map(serde_json::from_str::<Value>).transpose().map_err(Into::into)
         })?;
-        Ok(Up { process, cli: command.get_program().into(), ready })
+        let children = listed_processes(&ready);
+        Ok(Up { process, cli: command.get_program().into(), ready, children })
     }
 
     /// A value from the JSON line that it printed when it became ready.
     pub fn text(&self, pointer: &str) -> Result<String> {
         let value = self.ready.pointer(pointer).with_context(|| format!("no {pointer} in {}", self.ready))?;
         Ok(value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+    }
+
+    /// The process that a part such as `/nodes/0` had when the cluster became ready. A restart does not change it.
+    pub fn child(&self, part: &str) -> Result<ProcessId> {
+        let pid: u32 = self.text(&format!("{part}/pid"))?.parse()?;
+        let child = self.children.iter().copied().find(|child| child.pid() == pid);
+        child.with_context(|| format!("process {pid} of {part} exited as the cluster became ready"))
     }
 
     /// `ottla` against this cluster.
@@ -73,8 +83,7 @@ impl Up {
 
     /// Kills a node with SIGKILL. `ottla up` restarts it.
     pub fn kill(&self, node: usize) -> Result<()> {
-        let killed = Pid::from_raw(self.text(&format!("/nodes/{node}/pid"))?.parse()?);
-        Ok(kill_process(killed.context("no pid")?, Signal::KILL)?)
+        self.child(&format!("/nodes/{node}"))?.signal(Signal::KILL)
     }
 
     /// The file with its output.
@@ -92,7 +101,7 @@ impl Up {
 
     /// Stops it with `signal`, and waits until its broker has exited too.
     pub fn stop(mut self, signal: Signal) -> Result<()> {
-        let broker = PathBuf::from(format!("/proc/{}", self.text("/nodes/0/pid")?));
+        let broker = self.child("/nodes/0")?;
         ensure!(broker.exists(), "the broker is not running");
         self.process.signal(signal)?;
         let status = self.process.wait(LIMIT)?;
@@ -105,4 +114,18 @@ pub fn up(context: &Context, file: &Path, data: &Path) -> Result<Command> {
     let mut command = Command::new(context.cli()?);
     command.args(["up", "-f"]).arg(file).arg("--data-dir").arg(data);
     Ok(command)
+}
+
+/// The processes of all fields named `pid`, at any depth.
+fn listed_processes(value: &Value) -> Vec<ProcessId> {
+    let mut found: Vec<ProcessId> = match value {
+        Value::Array(items) => items.iter().flat_map(listed_processes).collect(),
+        Value::Object(fields) => fields.values().flat_map(listed_processes).collect(),
+        _ => Vec::new(),
+    };
+
+    if let Some(pid) = value["pid"].as_u64().and_then(|pid| u32::try_from(pid).ok()) {
+        found.extend(ProcessId::from_pid(pid).ok());
+    }
+    found
 }

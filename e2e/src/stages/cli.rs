@@ -8,7 +8,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 
 use crate::harness::broker::Broker;
 use crate::harness::context::Context;
@@ -88,14 +88,14 @@ fn cluster(context: &Context, up: &Up, dir: &Path, checks: &mut Checks) -> Resul
     std::fs::write(dir.join("waiting.json"), plan)?;
     run_steps("three brokers");
 
-    let last = Pid::from_raw(up.text("/nodes/2/pid")?.parse()?).context("no process")?;
-    kill_process(last, Signal::STOP)?;
+    let last = up.child("/nodes/2")?;
+    last.signal(Signal::STOP)?;
     let unavailable = unhealthy("--unavailable", 3);
     if unavailable.is_ok() {
         run_steps("one stopped");
     }
 
-    kill_process(last, Signal::CONT)?;
+    last.signal(Signal::CONT)?;
     unavailable?;
     unhealthy("--unhealthy", 0)?;
     run_steps("all back");

@@ -8,7 +8,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use crate::harness::context::Context;
@@ -139,7 +139,7 @@ fn example(context: &Context) -> Result<()> {
     let mut offsets = process::wait_for_slowly("the offset to be stored", LIMIT, || {
         Ok(Some(lab.json(&up, "offsets lines")?).filter(|it| it["items"][0]["offset"]["position"] == 8))
     })?;
-    kill_process(Pid::from_raw(up.text("/connects/0/pid")?.parse()?).context("no pid")?, Signal::KILL)?;
+    up.child("/connects/0")?.signal(Signal::KILL)?;
     ensure!(
         wait_for_reason(&up, "lines", "ConnectNotReady")?["runningTasks"].is_null(),
         "tasks are shown without a worker"

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
-use rustix::process::{Pid, Signal, kill_process};
+use anyhow::{Result, ensure};
+use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::harness::context::Context;
@@ -214,8 +214,8 @@ fn deletes(site: &Site) -> Result<()> {
 }
 
 fn silent_broker(site: &Site, up: &Up) -> Result<()> {
-    let broker = Pid::from_raw(up.text("/nodes/2/pid")?.parse()?).context("no pid")?;
-    kill_process(broker, Signal::STOP)?;
+    let broker = up.child("/nodes/2")?;
+    broker.signal(Signal::STOP)?;
     let listed = process::wait_for("a list without broker 2", LIMIT, || {
         Ok(site
             .shows(
@@ -226,7 +226,7 @@ fn silent_broker(site: &Site, up: &Up) -> Result<()> {
             )
             .ok())
     });
-    kill_process(broker, Signal::CONT)?;
+    broker.signal(Signal::CONT)?;
     listed.map(drop)
 }
 

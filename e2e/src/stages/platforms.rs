@@ -82,7 +82,7 @@ fn random_user(lab: &Lab) -> Result<()> {
     pods.retain(|pod| pod["metadata"]["deletionTimestamp"].is_null());
     ensure!(pods.len() == workloads::POD_COUNT, "there are {} pods", pods.len());
     for pod in pods.iter().chain([&lab.operator()?]) {
-        let process = lab.process(pod, text(pod, "/spec/containers/0/name"))?;
+        let process = lab.process(pod, text(pod, "/spec/containers/0/name"))?.pid();
         let status = fs::read_to_string(format!("/proc/{process}/status"))?;
         ensure!(
             status.contains(&format!("Uid:\t{user}\t")),

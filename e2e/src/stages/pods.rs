@@ -206,7 +206,7 @@ fn assigned_user(lab: &Lab) -> Result<()> {
         "",
     ))?;
     let pod = rolled_out(lab, &first)?;
-    let status = std::fs::read_to_string(format!("/proc/{}/status", lab.process(&pod, "broker")?))?;
+    let status = std::fs::read_to_string(format!("/proc/{}/status", lab.process(&pod, "broker")?.pid()))?;
     ensure!(status.contains(&format!("Uid:\t{ASSIGNED}\t")), "the broker has another user: {status}");
     write_and_read(lab, 2)
 }

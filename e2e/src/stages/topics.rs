@@ -11,13 +11,13 @@ use client::{
     NewPartitions,
 };
 use env::machine::Machine;
-use rustix::process::{Pid, Signal};
+use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::harness::broker::CLUSTER_ID;
 use crate::harness::context::Context;
 use crate::harness::operator_fixture::{CLUSTER, Fixture, NAMESPACE, condition};
-use crate::harness::process::{self, Process};
+use crate::harness::process::{self, Process, ProcessId};
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{http, timing, usage};
 
@@ -212,10 +212,6 @@ impl Lab<'_> {
     }
 }
 
-fn process_id(id: u32) -> Result<Pid> {
-    i32::try_from(id).ok().and_then(Pid::from_raw).context("the operator is not running")
-}
-
 fn early(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&topic("early", "partitions: 1"))?;
     let (reason, _) = lab.wait("early", "Reconciling")?;
@@ -393,7 +389,7 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
         let started = Instant::now();
         let moment = Duration::from_millis(round as u64 * 40);
         let kubernetes = lab.fixture.kubernetes();
-        let operator = process_id(lab.fixture.operator())?;
+        let operator = ProcessId::from_pid(lab.fixture.operator())?;
         let changes = || -> Result<()> {
             if !gone.is_empty() {
                 let mut delete = vec!["-n", NAMESPACE, "delete", "kafkatopic", "--wait=false"];
@@ -406,7 +402,7 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
         std::thread::scope(|scope| {
             let changes = scope.spawn(changes);
             process::wait_for("a moment", LIMIT, || Ok((started.elapsed() >= moment).then_some(())))?;
-            rustix::process::kill_process(operator, Signal::KILL)?;
+            operator.signal(Signal::KILL)?;
             changes.join().map_err(|_| anyhow::anyhow!("a thread panicked"))?
         })?;
         lab.fixture.kill_operator()?;
@@ -458,12 +454,12 @@ fn orphaned(lab: &mut Lab<'_>) -> Result<()> {
 
     // Like `kubectl delete -f` of a file with both. The operator gets both events at once, so its cache of clusters is
     // stale and it has to query the API server.
-    let operator = Pid::from_raw(lab.fixture.operator().cast_signed()).context("no operator")?;
-    rustix::process::kill_process(operator, Signal::STOP)?;
+    let operator = ProcessId::from_pid(lab.fixture.operator())?;
+    operator.signal(Signal::STOP)?;
 
     let cluster = format!("kafkacluster/{CLUSTER}");
     let deleted = lab.kubectl(&["delete", "--wait=false", &cluster, "kafkatopic/together"]);
-    rustix::process::kill_process(operator, Signal::CONT)?;
+    operator.signal(Signal::CONT)?;
     deleted?;
     lab.kubectl(&["wait", "kafkatopic/together", "--for=delete", "--timeout=120s"])?;
     ensure!(lab.live("together")?.is_some(), "a topic was deleted together with its cluster");

@@ -9,13 +9,13 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use rustix::process::{Pid, Signal};
+use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
 
 use super::tools::Tools;
 use super::{NetworkOptions, Options, network, removal};
 use crate::harness::cache;
-use crate::harness::process::{self, Output};
+use crate::harness::process::{self, Output, ProcessId};
 
 const RECORD: &str = "instance.json";
 const NAME_BYTES_MAX: usize = 40;
@@ -91,48 +91,6 @@ impl Slot {
 pub fn ipv6(address: Ipv4Addr) -> Ipv6Addr {
     let [_, slot, subnet, host] = address.octets().map(u16::from);
     Ipv6Addr::new(0xfd6f, 0x7474, slot, subnet, 0, 0, 0, host)
-}
-
-/// A process that cannot be mistaken for a later one with the same id.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ProcessId {
-    pid: u32,
-    /// The start time in clock ticks since boot.
-    started: u64,
-}
-
-impl ProcessId {
-    pub fn from_pid(pid: u32) -> Result<ProcessId> {
-        let (_, started) = stat(pid).with_context(|| format!("process {pid} does not exist"))?;
-        Ok(ProcessId { pid, started })
-    }
-
-    /// The one that was started first. That need not have the lowest pid, because pids wrap around.
-    pub fn oldest_pid(processes: impl IntoIterator<Item = ProcessId>) -> Option<u32> {
-        let oldest = processes.into_iter().min_by_key(|process| (process.started, process.pid));
-        oldest.map(|process| process.pid)
-    }
-
-    /// Whether it is running and not a zombie.
-    pub fn is_alive(self) -> bool {
-        stat(self.pid).is_some_and(|(state, started)| started == self.started && state != "Z")
-    }
-
-    fn signal(self, signal: Signal) {
-        if self.is_alive()
-            && let Some(pid) = i32::try_from(self.pid).ok().and_then(Pid::from_raw)
-        {
-            // An error means that it has just exited.
-            let _ = rustix::process::kill_process(pid, signal);
-        }
-    }
-}
-
-/// State and start time of a process.
-fn stat(pid: u32) -> Option<(String, u64)> {
-    let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    let fields: Vec<&str> = text.rsplit_once(") ")?.1.split(' ').collect();
-    Some(((*fields.first()?).to_owned(), fields.get(19)?.parse().ok()?))
 }
 
 /// The stored state of an instance.
@@ -242,13 +200,15 @@ impl Instance {
     /// Asks the supervisor to remove everything.
     pub fn terminate(&self) {
         if let Some(supervisor) = self.record.supervisor {
-            supervisor.signal(Signal::TERM);
+            // An error means that it has already exited.
+            let _ = supervisor.signal(Signal::TERM);
         }
     }
 
     pub fn kill_supervisor(&self) {
         if let Some(supervisor) = self.record.supervisor {
-            supervisor.signal(Signal::KILL);
+            // An error means that it has already exited.
+            let _ = supervisor.signal(Signal::KILL);
         }
     }
 
@@ -373,13 +333,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_process_is_found_after_the_pids_have_wrapped_around() {
-        let probe = ProcessId { pid: 400, started: 9000 };
-        let server = ProcessId { pid: 29_000, started: 100 };
-        assert_eq!(ProcessId::oldest_pid([probe, server]), Some(29_000));
-    }
-
-    #[test]
     fn ranges_of_a_slot_do_not_overlap() {
         let slot = Slot(3);
         assert_eq!(slot.network(), Ipv4Addr::new(10, 131, 0, 0));
@@ -393,14 +346,6 @@ mod tests {
     #[test]
     fn names_of_links_fit() {
         assert!(Slot(Slot::COUNT - 1).veth(super::super::NODES_MAX).len() <= 15);
-    }
-
-    #[test]
-    fn a_reused_pid_is_not_mistaken_for_this_process() {
-        let mut id = ProcessId::from_pid(std::process::id()).unwrap();
-        assert!(id.is_alive());
-        id.started += 1;
-        assert!(!id.is_alive());
     }
 
     #[test]

@@ -236,6 +236,10 @@ impl Node {
     /// A command that runs in the node's namespaces.
     fn inside(&self, program: &str) -> Result<Command> {
         let running = self.running.as_ref().with_context(|| format!("{} is stopped", self.name))?;
+        // Once `take_exits` has dropped the holder, its pid may lead to the namespaces of any other process.
+        let is_held = running.processes.iter().any(|process| process.id() == running.holder);
+        ensure!(is_held, "the first process of {} has exited; stop and start the node", self.name);
+
         let mut command = self.cgroup.child("system").command("nsenter")?;
         command.args(["--mount", "--net", "--target", &running.holder.to_string(), program]);
         Ok(command)

@@ -22,10 +22,10 @@ use serde_json::Value;
 use super::balancers::Balancers;
 use super::cgroup::Cgroup;
 use super::control_plane::{ControlPlane, check_running};
-use super::instance::{Instance, ProcessId};
+use super::instance::Instance;
 use super::node::Node;
 use super::{NodeAction, network, pki, policies, removal, volumes};
-use crate::harness::process::{self, Process};
+use crate::harness::process::{self, Process, ProcessId};
 
 const READY_LIMIT: Duration = Duration::from_secs(240);
 const REQUEST_LIMIT: Duration = Duration::from_secs(300);

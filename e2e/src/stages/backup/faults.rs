@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use anyhow::{Context as _, Result, ensure};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::json;
 
 use super::lab::{Lab, files};
@@ -12,7 +12,7 @@ use crate::harness::broker::Volume;
 use crate::harness::http;
 use crate::harness::mirror::clients::{Record, same};
 use crate::harness::mirror::{LIMIT, eventually};
-use crate::harness::process::{self, Process};
+use crate::harness::process::{self, Process, ProcessId};
 
 pub(super) fn kills(lab: &mut Lab<'_>) -> Result<()> {
     let (original, old) = lab.original(3)?;
@@ -45,7 +45,7 @@ pub(super) fn kills(lab: &mut Lab<'_>) -> Result<()> {
         let mut count = 0;
         for task in fs::read_dir(format!("/proc/{}/task", up.id()))? {
             for child in fs::read_to_string(task?.path().join("children"))?.split_whitespace() {
-                kill_process(Pid::from_raw(child.parse()?).context("no pid")?, Signal::KILL)?;
+                ProcessId::from_pid(child.parse()?)?.signal(Signal::KILL)?;
                 count += 1;
             }
         }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use fastrand::Rng;
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 
 use super::readings::{Container, MIRROR, OPERATOR, REGISTRY, STANDBY_BROKER};
 use crate::harness::mirror::eventually_within;
@@ -110,10 +110,10 @@ fn stop_node(lab: &Lab, broker: Container) -> Result<()> {
 }
 
 fn freeze(lab: &Lab, container: Container) -> Result<()> {
-    let process = Pid::from_raw(container.process(lab)?.cast_signed()).context("process 0")?;
-    kill_process(process, Signal::STOP)?;
+    let process = container.process(lab)?;
+    process.signal(Signal::STOP)?;
     std::thread::sleep(OUTAGE);
-    Ok(kill_process(process, Signal::CONT)?)
+    process.signal(Signal::CONT)
 }
 
 /// Spares the operator's node, because the operator exits when it cannot renew its lease.

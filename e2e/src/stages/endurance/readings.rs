@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use super::bucket_watcher::{BucketWatcher, Size};
+use crate::harness::process::ProcessId;
 use crate::harness::tally::Checks;
 use crate::harness::usage;
 use crate::stages::scenarios::lab::Lab;
@@ -52,7 +53,7 @@ impl Container<'_> {
         Ok(pods.remove(0))
     }
 
-    pub fn process(self, lab: &Lab) -> Result<u32> {
+    pub fn process(self, lab: &Lab) -> Result<ProcessId> {
         lab.process(&self.pod(lab)?, self.name)
     }
 }
@@ -79,7 +80,7 @@ impl Readings {
 
     pub fn take(&mut self, shop: &Shop) -> Result<()> {
         for (name, container) in MEASURED {
-            let process = container.process(shop.lab)?;
+            let process = container.process(shop.lab)?.pid();
             let first = *self.processes.entry(name).or_insert(process);
             ensure!(process == first, "the {name} has restarted, although no fault has killed it");
 

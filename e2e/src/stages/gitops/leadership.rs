@@ -1,7 +1,7 @@
 //! Leader election with two releases in one namespace, and with a leader that is lost.
 
-use anyhow::{Context as _, Result, ensure};
-use rustix::process::{Pid, Signal, kill_process};
+use anyhow::{Result, ensure};
+use rustix::process::Signal;
 use serde_json::Value;
 
 use super::wait_until;
@@ -36,9 +36,8 @@ pub fn two_releases(lab: &Lab) -> Result<()> {
 
     // A suspended leader cannot release its Lease, like one on a node that is cut off.
     let pod = format!("pod/{}", holder(&first));
-    let process =
-        Pid::from_raw(lab.process(&lab.get(&pod)?, "operator")?.cast_signed()).context("process 0")?;
-    kill_process(process, Signal::STOP)?;
+    let process = lab.process(&lab.get(&pod)?, "operator")?;
+    process.signal(Signal::STOP)?;
     lab.kubectl(&["delete", &pod, "--force", "--grace-period=0"])?;
     let next = led_by(lab, FIRST, "blue", holder(&first))?;
     ensure!(next["metadata"]["uid"] == first["metadata"]["uid"], "the Lease was deleted with its pod");

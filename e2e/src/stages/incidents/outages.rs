@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use super::cluster::{
@@ -66,8 +66,8 @@ pub fn hanging_broker(lab: &Lab) -> Result<()> {
     shell(lab, EVICT)?;
 
     let pod = lab.get("pod/c-nodes-2")?;
-    let broker = Pid::from_raw(lab.process(&pod, "broker")?.cast_signed()).context("process 0")?;
-    kill_process(broker, Signal::STOP)?;
+    let broker = lab.process(&pod, "broker")?;
+    broker.signal(Signal::STOP)?;
     let while_suspended = (|| {
         wait_reported(lab, "a hanging broker", Instant::now())?;
         expect(lab, CLUSTER, "Available=False PartitionsWithoutLeader", &["single", "c-nodes-2"])?;
@@ -75,7 +75,7 @@ pub fn hanging_broker(lab: &Lab) -> Result<()> {
         lab.wait_ready("kafkatopic/t")?;
         produce(lab, 2000, "slow")
     })();
-    kill_process(broker, Signal::CONT)?;
+    broker.signal(Signal::CONT)?;
     while_suspended?;
 
     expect(lab, CLUSTER, "Available=True", &["c-nodes-2", "is not ready"])?;

@@ -70,7 +70,7 @@ pub fn oom_killed(lab: &Lab) -> Result<()> {
     create(lab, pool, json!({"config": config}), &[("t", json!({"partitions": 1}))])?;
     produce(lab, 10, "t")?;
 
-    let mut program = File::open(format!("/proc/{}/exe", lab.process(&lab.get(POD)?, "broker")?))?;
+    let mut program = File::open(format!("/proc/{}/exe", lab.process(&lab.get(POD)?, "broker")?.pid()))?;
     let mut error = None;
     process::wait_for_slowly("the broker to be killed twice", LIMIT, || {
         error = while_cached(&mut program, || shell(lab, LARGE_REQUEST).err())?;

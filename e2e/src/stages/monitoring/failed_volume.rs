@@ -38,7 +38,8 @@ pub fn is_reported(lab: &Lab) -> Result<()> {
         })
     };
     produce()?;
-    let volume = format!("/proc/{}/root/var/lib/ottla-1", lab.process(&lab.get("pod/c-nodes-0")?, "broker")?);
+    let volume =
+        format!("/proc/{}/root/var/lib/ottla-1", lab.process(&lab.get("pod/c-nodes-0")?, "broker")?.pid());
     process::run("xfs_io", Command::new("xfs_io").args(["-x", "-c", "shutdown", &volume]), LIMIT)?
         .success("xfs_io")?;
     ensure!(produce().is_err(), "the failed volume accepted a record");

@@ -7,13 +7,12 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use rustix::process::{Pid, Signal};
+use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::harness::context::Context;
-use crate::harness::kubernetes::instance::ProcessId;
 use crate::harness::kubernetes::{self, Kubernetes};
-use crate::harness::process::{self, Output};
+use crate::harness::process::{self, Output, ProcessId};
 
 /// The namespace of the operator and of the scenarios that are not isolated, with the *restricted* Pod Security profile.
 pub const NAMESPACE: &str = "kafka";
@@ -195,12 +194,11 @@ impl<'a> Lab<'a> {
 
     /// Kills the first process of a pod's container, as a crash would.
     pub fn kill(&self, pod: &Value, container: &str) -> Result<()> {
-        let process = Pid::from_raw(self.process(pod, container)?.cast_signed()).context("process 0")?;
-        rustix::process::kill_process(process, Signal::KILL).context("kill")
+        self.process(pod, container)?.signal(Signal::KILL)
     }
 
-    /// The host pid of the first process of a pod's container.
-    pub fn process(&self, pod: &Value, container: &str) -> Result<u32> {
+    /// The first process of a pod's container, as the host sees it.
+    pub fn process(&self, pod: &Value, container: &str) -> Result<ProcessId> {
         let id = status(pod, container)?["containerID"].as_str().unwrap_or_default();
         let id = id.strip_prefix("containerd://").with_context(|| format!("{container} is not running"))?;
         let processes = fs::read_dir("/proc")?.flatten();
@@ -211,7 +209,7 @@ impl<'a> Lab<'a> {
 
         // A probe or `kubectl exec` may be running in the container too, and may exit at any time.
         let inside = processes.filter(is_inside).filter_map(|process| ProcessId::from_pid(process).ok());
-        ProcessId::oldest_pid(inside).with_context(|| format!("no process of {container} is found"))
+        ProcessId::oldest(inside).with_context(|| format!("no process of {container} is found"))
     }
 
     /// The resources, events and logs, for the message of a failed check.

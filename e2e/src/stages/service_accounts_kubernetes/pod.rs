@@ -32,7 +32,7 @@ impl<'a> Pod<'a> {
         store.apply(&manifest.replace("IMAGE", &image::reference()))?;
         store.wait_ready("pod/web")?;
 
-        let process = store.process(&store.get("pod/web")?, "web")?;
+        let process = store.process(&store.get("pod/web")?, "web")?.pid();
         let root = PathBuf::from(format!("/proc/{process}/root"));
 
         let secret_dir = lab.context.scratch("secret")?;

@@ -1,10 +1,10 @@
 //! Checks of the stage `up` with `examples/mirror.yaml`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 
 use crate::harness::context::Context;
 use crate::harness::mirror::{LIMIT, eventually};
@@ -95,11 +95,10 @@ pub fn promotes(context: &Context) -> Result<()> {
         Ok(())
     })?;
     fail_over_one_topic(&site, &up)?;
-    let worker = up.text("/links/0/workers/0/pid")?;
+    let worker = up.child("/links/0/workers/0")?;
     // After SIGTERM the worker leaves its group, so that its successor need not wait for a session timeout.
-    kill_process(Pid::from_raw(worker.parse()?).context("no pid")?, Signal::TERM)?;
-    let process = Path::new("/proc").join(worker);
-    process::wait_for("the worker's exit", LIMIT, || Ok((!process.exists()).then_some(())))?;
+    worker.signal(Signal::TERM)?;
+    process::wait_for("the worker's exit", LIMIT, || Ok((!worker.exists()).then_some(())))?;
     site.produce(&up, MAIN, "2")?;
     site.wait_for(&up, STANDBY, &["1", "2"])?;
     up.stop(Signal::INT)?;
