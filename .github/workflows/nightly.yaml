@@ -28,7 +28,7 @@ jobs:
         - crds reconciler topics users kubernetes operator
         - operator-kills upgrades registry-kubernetes console-kubernetes diagnostics-kubernetes
         - pods listeners shared-rules platforms
-        - gitops monitoring
+        - gitops gitops-lint monitoring
         - operations manual adoption
         - client-moves incidents
         - --release dist

@@ -172,7 +172,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("platforms", Platforms, 300, "dual-stack Services, enforced NetworkPolicies and random user IDs", &[Kubernetes, Java], super::platforms::run),
     Stage::extra("gitops", Platforms, 680, "repeated applies, Flux's pruning, a slow API server, foreign PDBs, the chart, the example fleet", &[Kubernetes], super::gitops::run),
     Stage::gate("pull-requests", Platforms, 26, "the jobs for GitHub and GitLab on the example fleet; check and plan on 10,000 topics", &[Kubernetes, Git, Curl, ShellCheck], super::pull_requests::run),
-    Stage::gate("gitops-lint", Platforms, 156, "the driver of Flux's library under go vet", &[Go], super::gitops_lint::run),
+    Stage::extra("gitops-lint", Platforms, 156, "the driver of Flux's library under go vet", &[Go], super::gitops_lint::run),
     Stage::gate("health-checks", Platforms, 2, "the Argo CD health checks against recorded statuses", &[Lua], super::health_checks::run),
     Stage::gate("alerts", Platforms, 4, "the alert rules under promtool, and their runbook entries", &[Prometheus], super::alerts::run),
     Stage::extra("monitoring", Platforms, 240, "dashboards and alerts against a Prometheus that scrapes a cluster; ottla status", &[Kubernetes, Prometheus, Java, Python], super::monitoring::run),
