@@ -37,6 +37,8 @@ jobs:
         curl --fail --location --output micromamba.tar.bz2 https://conda.anaconda.org/conda-forge/linux-64/micromamba-2.0.5-0.tar.bz2
         sha256sum --check <<<"bfc2e3a414d651af7508c49998a12b5cf3c7029d56c5ef37c9a3248cd7faef78  micromamba.tar.bz2"
         tar -xjf micromamba.tar.bz2 -C /usr/local bin/micromamba
+    - name: Allow enough inotify instances for the Kubernetes nodes
+      run: echo 4096 >/proc/sys/fs/inotify/max_user_instances
     - name: Run the stages
       env:
         ARGUMENTS: ${{ inputs.arguments }}

@@ -6,11 +6,14 @@
 //! killed, the next `up` or `down` removes its instance, using the record on disk. Several instances can run at once,
 //! with distinct names and addresses. Namespaces, mounts and cgroups require root.
 //!
+//! An instance changes no kernel setting of the host; see [`host_settings`].
+//!
 //! The pod network is plain IPv4 routing, unless [`NetworkOptions`] add IPv6 or NetworkPolicies.
 
 mod balancers;
 mod cgroup;
 mod control_plane;
+pub mod host_settings;
 pub mod image;
 pub mod instance;
 mod network;
@@ -184,6 +187,7 @@ impl Kubernetes {
     /// Like [`Kubernetes::up`], whichever version is selected.
     pub fn up_with_version(context: &Context, options: Options, version: Version) -> Result<Kubernetes> {
         require::root().context("cannot boot Kubernetes on this machine")?;
+        host_settings::check_limits(options.nodes)?;
         let tools = tools::prepare(context, version)?;
         let pause = image::pause(context)?;
         let started = Instant::now();

@@ -1,9 +1,11 @@
 //! The stage `kubernetes`: tests the Kubernetes cluster that other stages rely on. It covers volumes, DNS and addresses
 //! on two nodes, node failure and recovery, concurrent instances, and complete cleanup however an instance ends.
+//! The host must have the same kernel settings afterwards.
 
 use std::collections::BTreeSet;
 use std::io::Read;
 use std::net::{IpAddr, SocketAddr, TcpStream};
+use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -11,6 +13,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
 use crate::harness::context::Context;
+use crate::harness::kubernetes::host_settings::{self, Snapshot};
 use crate::harness::kubernetes::instance::{Instance, Registry};
 use crate::harness::kubernetes::removal::Traces;
 use crate::harness::kubernetes::{self, Kubernetes, Options, image};
@@ -102,6 +105,12 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
     .write(&tar)?;
 
+    // Each node passes this check before it starts. Here it must fail, or it would prove nothing there.
+    let host = Path::new("/");
+    let is_exposed = host_settings::check_shielded(host).is_err();
+    checks.that("writable settings are detected", is_exposed, "none is found outside the nodes");
+    let settings = Snapshot::take(host)?;
+
     let started = Instant::now();
     let kubernetes = Kubernetes::up(context, Options { nodes: 2, ..Options::default() })?;
     timing::record("test Kubernetes: start to two Ready nodes", started.elapsed(), NODES_TARGET);
@@ -127,6 +136,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     checks.check("an `up` that is killed leaves nothing", killed(context));
     checks.check("a volume is deleted with its PVC", check.deletes());
     checks.check("nothing is left of the cluster", down_with_volumes(kubernetes));
+    checks.check("the host has the same kernel settings as before", settings.check_unchanged());
     Ok(checks.tally())
 }
 
@@ -134,7 +144,7 @@ pub fn run(context: &Context) -> Result<Tally> {
 struct Check<'a>(&'a Kubernetes);
 
 impl Check<'_> {
-    fn deploy(&self, tar: &std::path::Path) -> Result<()> {
+    fn deploy(&self, tar: &Path) -> Result<()> {
         self.0.load_image(tar)?;
         self.0.apply(MANIFEST)?;
         self.wait_pods()?;

@@ -121,6 +121,7 @@ impl ControlPlane<'_> {
     /// Starts the controller manager, which needs a ready API server.
     pub fn controllers(&self) -> Result<Process> {
         let grace = format!("{NODE_GRACE_SECONDS}s");
+        let plugins = self.instance.dir().join("plugins").display().to_string();
         self.start_kube(
             "kube-controller-manager",
             &[
@@ -142,6 +143,8 @@ impl ControlPlane<'_> {
                 ),
                 ("node-monitor-period", "2s"),
                 ("node-monitor-grace-period", &grace),
+                // It would create the default directory on the host.
+                ("flex-volume-plugin-dir", &plugins),
             ],
         )
     }

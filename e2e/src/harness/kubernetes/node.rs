@@ -15,7 +15,7 @@ use serde_json::json;
 use super::cgroup::Cgroup;
 use super::control_plane::NODE_GRACE_SECONDS;
 use super::instance::{Instance, ipv6, node_name};
-use super::{image, network, removal};
+use super::{host_settings, image, network, removal};
 use crate::harness::process::{self, Process};
 use crate::harness::yaml;
 
@@ -26,14 +26,11 @@ const IMPORT_LIMIT: Duration = Duration::from_secs(300);
 const CNI_PLUGINS: &str = "/usr/lib/cni";
 /// Where containerd listens, as seen in the node.
 const CONTAINERD: &str = "/run/containerd/containerd.sock";
-/// The machine's limit may be as low as 128, which two nodes use up.
-const INOTIFY_INSTANCES_MIN: u64 = 4096;
 
 /// The script of the process that holds the namespaces. It makes the paths that kubelet, containerd and the network
 /// plugins write outside their own directories private to the node. Mounts propagate from the host to the node, but not
-/// back. The file `held` signals that the setup is complete.
+/// back. The file `held` signals that the setup is complete. It runs after [`host_settings::SHIELD`].
 const HOLD: &str = r#"
-set -e
 mount --make-rshared /
 mount -t tmpfs -o mode=755 node /run
 mount -t tmpfs -o mode=755 node /var/lib/cni
@@ -109,8 +106,9 @@ impl Node {
 
         let held = self.dir.join("held");
         let _ = fs::remove_file(&held);
+        let script = ["set -e", host_settings::SHIELD, HOLD].concat();
         let mut command = own.command("unshare")?;
-        command.args(["--mount", "--net", "--propagation", "slave", "sh", "-c", HOLD]).arg(&self.dir);
+        command.args(["--mount", "--net", "--propagation", "slave", "sh", "-c", &script]).arg(&self.dir);
         let mut holder = Process::spawn("node", &mut command, &self.log("node"))?;
         process::wait_for("the node's namespaces", START_LIMIT, || {
             if let Some(status) = holder.status()? {
@@ -120,6 +118,10 @@ impl Node {
             Ok(held.exists().then_some(()))
         })?;
         let holder_id = holder.id();
+        host_settings::check_shielded(Path::new(&format!("/proc/{holder_id}/root"))).with_context(|| {
+            format!("refusing to start {}, whose kubelet could change the host", self.name)
+        })?;
+
         self.running = Some(Running { holder: holder_id, processes: vec![holder] });
         let record = &self.instance.record;
         network::connect(record.slot, self.number, record.nodes, holder_id)?;
@@ -273,7 +275,7 @@ impl Node {
         }
         fs::create_dir_all("/var/lib/cni")?;
         fs::create_dir_all("/var/lib/kubelet")?;
-        raise("/proc/sys/fs/inotify/max_user_instances", INOTIFY_INSTANCES_MIN)?;
+        host_settings::write_copies(&self.dir.join("settings"))?;
         let slot = self.instance.record.slot;
         let resolv = self.instance.dir().join("resolv.conf");
         fs::write(&resolv, format!("nameserver {}\n", slot.host()))?;
@@ -316,7 +318,9 @@ impl Node {
              disabled_plugins = [\"io.containerd.internal.v1.opt\"]\n\n[grpc]\naddress = {CONTAINERD:?}\n\n\
              [plugins.\"io.containerd.grpc.v1.cri\"]\nsandbox_image = {:?}\n\
              # Without CAP_SYS_RESOURCE no process may be protected more than its parent.\n\
-             restrict_oom_score_adj = true\n\n\
+             restrict_oom_score_adj = true\n\
+             # It would load its profile into the host's kernel.\n\
+             disable_apparmor = true\n\n\
              [plugins.\"io.containerd.grpc.v1.cri\".cni]\nbin_dir = {CNI_PLUGINS:?}\nconf_dir = {:?}\n\n\
              [plugins.\"io.containerd.grpc.v1.cri\".containerd.runtimes.runc]\n\
              runtime_type = \"io.containerd.runc.v2\"\n\n\
@@ -397,13 +401,4 @@ impl Node {
             "clientConnection": {"kubeconfig": self.instance.dir().join("pki/kube-proxy.kubeconfig")},
         })
     }
-}
-
-/// Raises a limit of the machine that is lower than `min`.
-fn raise(file: &str, min: u64) -> Result<()> {
-    let current: u64 = fs::read_to_string(file)?.trim().parse()?;
-    if current < min {
-        fs::write(file, min.to_string()).with_context(|| file.to_owned())?;
-    }
-    Ok(())
 }
