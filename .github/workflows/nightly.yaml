@@ -1,4 +1,4 @@
-# Every stage outside the gate, the optimised packages, and the security advisories of dependencies.
+# Every stage with --full, the optimised packages, and the security advisories of dependencies.
 name: Nightly
 on:
   schedule:
@@ -13,28 +13,42 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        arguments:
-        - sim-mutations sim-links fuzz interleavings
-        - bench-smoke
-        - install containers macos
-        - arm demo
-        - tools-oracle compat-librdkafka compat-franz-go compat-kafka-tools compat-kafka-tests migration mixed-coordinators
-        - kerberos-migration active-directory secure kerberos-kubernetes service-accounts-kubernetes
-        - hostile cluster full-disks memory-limits
-        - mirror-drill mirror-peers tiered-kubernetes backup-kubernetes mirror-kubernetes
-        - all-features restores
+        # A test in e2e/src/stages/workflows.rs checks that each line fits into the time limit of a job.
+        stages:
+        - fmt layering licences docs site clippy test
+        - build node cli up diagnostics balancing quickstart
+        - sim
+        - sim-mutations
+        - sim-links
+        - interleavings
+        - fuzz hostile
+        - agent released-data registry console bench-smoke
+        - dist wheel install containers-lint containers
+        - macos arm demo
+        - codec-oracle storage-oracle answers-oracle acl-oracle scripts tools-oracle share-groups
+        - clients compat-kafka-python compat-librdkafka compat-franz-go compat-kafka-tools migration mixed-coordinators
+        - compat-kafka-tests
+        - audit topic-policies security kerberos kerberos-migration active-directory service-accounts
+        - service-accounts-lint secure kerberos-kubernetes service-accounts-kubernetes
+        - failover slow-disks wan cluster full-disks memory-limits
+        - mirror mirror-drill mirror-peers mirror-kubernetes tiered tiered-kubernetes
+        - backup backup-kubernetes all-features restores
         - endurance
-        - streams connect connectors pipeline connect-move connect-kubernetes pipeline-kubernetes
-        - crds reconciler topics users kubernetes operator
-        - operator-kills upgrades registry-kubernetes console-kubernetes diagnostics-kubernetes
-        - pods listeners shared-rules platforms
-        - gitops gitops-lint monitoring
-        - operations manual adoption
-        - client-moves incidents
-        - --release dist
+        - streams connect connectors connect-move connect-kubernetes
+        - pipeline-lint pipeline pipeline-kubernetes health-checks alerts monitoring
+        - crds reconciler topics users group-configs external-clusters kubernetes
+        - rolling-restart operator operator-kills upgrades registry-kubernetes console-kubernetes diagnostics-kubernetes
+        - beside-strimzi pods listeners shared-rules platforms
+        - gitops gitops-lint pull-requests client-moves incidents
+        - operations manual adoption-lint adoption
     uses: ./.github/workflows/verify.yaml
     with:
-      arguments: ${{ matrix.arguments }}
+      arguments: --full ${{ matrix.stages }}
+
+  packages:
+    uses: ./.github/workflows/verify.yaml
+    with:
+      arguments: --release dist
 
   advisories:
     runs-on: ubuntu-24.04

@@ -11,7 +11,12 @@ use super::tally::{Checks, Tally};
 pub const LIMIT: Duration = Duration::from_secs(3600);
 
 pub fn count_tests(cargo: &mut std::process::Command) -> Result<Tally> {
-    let output = process::run("cargo test", cargo, LIMIT)?;
+    count_tests_within(cargo, LIMIT)
+}
+
+/// [`count_tests`] for tests that may take longer than [`LIMIT`].
+pub fn count_tests_within(cargo: &mut std::process::Command, limit: Duration) -> Result<Tally> {
+    let output = process::run("cargo test", cargo, limit)?;
     let counts = TestCounts::parse(&output.stdout);
     let mut checks = Checks::new();
     checks.add(Tally { passed: counts.passed, failed: counts.failed });
