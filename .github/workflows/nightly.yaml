@@ -21,6 +21,7 @@ jobs:
         - sim-mutations
         - sim-links
         - interleavings
+        - histories
         - fuzz hostile
         - agent released-data registry console bench-smoke
         - dist wheel install containers-lint containers

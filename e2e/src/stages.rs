@@ -55,6 +55,7 @@ mod gitops;
 mod gitops_lint;
 mod group_configs;
 mod health_checks;
+mod histories;
 mod hostile;
 mod incidents;
 mod install;

@@ -13,6 +13,8 @@ use super::process::{self, Output};
 use super::programs::Build;
 
 pub const PROGRAM: &str = "ottla-sim";
+/// The program that simulates the operator together with its nodes.
+pub const OPERATOR_PROGRAM: &str = "ottla-interleavings";
 const LIMIT: Duration = Duration::from_secs(4 * 3600);
 
 /// The built simulator.

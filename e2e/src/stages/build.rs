@@ -18,7 +18,8 @@ type Libraries = BTreeMap<String, String>;
 
 /// Builds all programs in one run of cargo, which keeps the processors busier than building each when a stage needs it.
 pub fn run(context: &Context) -> Result<Tally> {
-    let names = [&PROGRAMS.map(|(name, _)| name)[..], &[simulator::PROGRAM]].concat();
+    let names =
+        [&PROGRAMS.map(|(name, _)| name)[..], &[simulator::PROGRAM, simulator::OPERATOR_PROGRAM]].concat();
     let mut checks = Checks::new();
     if !checks
         .check("cargo build", Build::Dev.run(context, &names).and_then(|_| context.programs()).map(drop))

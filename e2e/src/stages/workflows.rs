@@ -24,6 +24,7 @@ const LONG_STAGES: &[(&str, u64)] = &[
     ("compat-kafka-tests", 90),
     ("endurance", 90),
     ("fuzz", 70),
+    ("histories", 60),
     ("install", 40),
     ("interleavings", 90),
     ("sim", 120),

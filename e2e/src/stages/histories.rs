@@ -1,0 +1,100 @@
+//! The stage `histories`: runs seeds of `ottla-interleavings histories`. A seed is a random history of commits,
+//! procedures and disasters, which one ledger judges.
+
+use std::collections::BTreeMap;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use serde::Deserialize;
+
+use crate::harness::context::Context;
+use crate::harness::process::{self, Output};
+use crate::harness::programs::Build;
+use crate::harness::simulator::{OPERATOR_PROGRAM as PROGRAM, verdicts};
+use crate::harness::tally::{Checks, Tally};
+
+/// The seeds of `--soak` take about ten hours on two cores.
+const LIMIT: Duration = Duration::from_secs(24 * 3600);
+/// How much of the program's output is printed after a failure.
+const FAILURE_LINES_MAX: usize = 200;
+
+/// The last line of the program.
+#[derive(Deserialize)]
+struct Summary {
+    passed: u64,
+    /// The seeds that failed.
+    failed: Vec<u64>,
+    counts: BTreeMap<String, u64>,
+}
+
+/// Every seed is a check.
+pub fn run(context: &Context) -> Result<Tally> {
+    let seed_count: u64 = context.by_depth(8, 150, 3_000);
+    // With fixed seeds, only a change can make the stage fail. `--soak` searches for new faults.
+    let first_seed = context.by_depth(0, 0, fastrand::u32(..));
+
+    let seeds = ["--seeds", &seed_count.to_string(), "--first-seed", &first_seed.to_string()];
+    println!("  {PROGRAM} histories {}", seeds.join(" "));
+
+    let program = Build::Dev.run(context, &[PROGRAM])?.join(PROGRAM);
+    let output = process::run(PROGRAM, Command::new(program).arg("histories").args(seeds), LIMIT)?;
+    let tally = check(&output, seed_count)?;
+    if tally.failed > 0 {
+        println!("{}", process::tail(&output.text(), FAILURE_LINES_MAX));
+    }
+    Ok(tally)
+}
+
+fn check(output: &Output, seed_count: u64) -> Result<Tally> {
+    let last_line = output.stdout.lines().last().unwrap_or_default();
+    let summary: Summary = serde_json::from_str(last_line).with_context(|| {
+        format!(
+            "{PROGRAM} ended without a summary ({}):\n{}",
+            output.status,
+            process::tail(&output.text(), 30)
+        )
+    })?;
+    println!("  {:?}", summary.counts);
+
+    let mut checks = Checks::new();
+    checks.add(Tally { passed: summary.passed, failed: 0 });
+
+    let verdicts = verdicts(output);
+    for seed in &summary.failed {
+        let verdict = verdicts.get(seed).map_or("it failed", String::as_str);
+        let repeat = format!("{PROGRAM} histories --seeds 1 --first-seed {seed}");
+        checks.that(format_args!("seed {seed}"), false, format_args!("{verdict}; repeat it with `{repeat}`"));
+    }
+
+    let run_count = summary.passed + summary.failed.len() as u64;
+    checks.that("every seed is run", run_count == seed_count, format_args!("{run_count} of {seed_count}"));
+    checks.that(format_args!("{PROGRAM} succeeds"), output.status.success(), output.status);
+    Ok(checks.tally())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::process::ExitStatusExt;
+    use std::process::ExitStatus;
+
+    use super::*;
+
+    /// Whether a run of two seeds passes with this exit code and standard output.
+    fn passes(code: i32, stdout: &str) -> bool {
+        let status = ExitStatus::from_raw(code << 8);
+        let output = Output { status, stdout: stdout.to_owned(), stderr: String::new() };
+        check(&output, 2).is_ok_and(|tally| tally.failed == 0)
+    }
+
+    #[test]
+    fn the_stage_passes_only_if_the_exit_code_and_the_summary_say_so() {
+        let both_passed = r#"{"passed": 2, "failed": [], "counts": {"commits": 9}}"#;
+        assert!(passes(0, &format!("seed 0\nseed 1\n{both_passed}\n")));
+
+        assert!(!passes(1, both_passed));
+        assert!(!passes(0, r#"{"passed": 1, "failed": [1], "counts": {}}"#));
+        assert!(!passes(0, r#"{"passed": 1, "failed": [], "counts": {}}"#));
+        assert!(!passes(0, "seed 0\n"));
+    }
+}
