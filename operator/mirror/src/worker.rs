@@ -218,8 +218,9 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
         ]);
     }
 
-    // Each is polled only when it was woken, and not whenever the copier is.
-    let activities: futures::stream::FuturesUnordered<_> = activities.into_iter().collect();
+    // The set polls them only when one was woken, and not whenever the copier is. They share one entry, so that they run in
+    // a fixed order: a `watch` channel wakes its receivers in a random one, which no seed of the simulator determines.
+    let activities = futures::stream::FuturesUnordered::from_iter([join_all(activities)]);
     let ended = tokio::select! {
         biased;
         () = raised(is_stopping) => None,
