@@ -189,6 +189,7 @@ nav:
     - internals/testing.md
     - internals/simulation.md
     - internals/interleavings.md
+    - internals/histories.md
     - internals/performance.md
     - internals/releasing.md
     - internals/operator-problems.md

@@ -14,10 +14,24 @@ use crate::harness::programs::Build;
 use crate::harness::simulator::{OPERATOR_PROGRAM as PROGRAM, verdicts};
 use crate::harness::tally::{Checks, Tally};
 
-/// The seeds of `--soak` take about ten hours on two cores.
+/// The seeds of `--soak` take about four hours on two cores.
 const LIMIT: Duration = Duration::from_secs(24 * 3600);
-/// How much of the program's output is printed after a failure.
-const FAILURE_LINES_MAX: usize = 200;
+/// The last lines of `--examples` name those that have failed.
+const EXAMPLE_LINES_MAX: usize = 20;
+/// What the seeds must have done at least once. Otherwise a rule of the ledger has had nothing to judge.
+const REQUIRED_COUNTS: [&str; 11] = [
+    "losses judged",
+    "records behind the group",
+    "logins",
+    "pins",
+    "restored topics",
+    "restored clusters",
+    "restored transactions",
+    "promoted topics",
+    "topics that failed over",
+    "remedies",
+    "settled histories",
+];
 
 /// The last line of the program.
 #[derive(Deserialize)]
@@ -30,7 +44,7 @@ struct Summary {
 
 /// Every seed is a check.
 pub fn run(context: &Context) -> Result<Tally> {
-    let seed_count: u64 = context.by_depth(8, 150, 3_000);
+    let seed_count: u64 = context.by_depth(16, 200, 3_000);
     // With fixed seeds, only a change can make the stage fail. `--soak` searches for new faults.
     let first_seed = context.by_depth(0, 0, fastrand::u32(..));
 
@@ -38,15 +52,25 @@ pub fn run(context: &Context) -> Result<Tally> {
     println!("  {PROGRAM} histories {}", seeds.join(" "));
 
     let program = Build::Dev.run(context, &[PROGRAM])?.join(PROGRAM);
-    let output = process::run(PROGRAM, Command::new(program).arg("histories").args(seeds), LIMIT)?;
-    let tally = check(&output, seed_count)?;
-    if tally.failed > 0 {
-        println!("{}", process::tail(&output.text(), FAILURE_LINES_MAX));
+    let output = process::run(PROGRAM, Command::new(&program).arg("histories").args(seeds), LIMIT)?;
+    let mut checks = Checks::new();
+    checks.add(check(&output, seed_count, &REQUIRED_COUNTS)?);
+    if !output.status.success() {
+        // A failing history can be anywhere among the lines of the others.
+        println!("{}", output.text());
     }
-    Ok(tally)
+
+    // An entry whose fault is fixed would hide that fault's return.
+    if context.by_depth(false, true, true) {
+        let examples =
+            process::run(PROGRAM, Command::new(&program).args(["histories", "--examples"]), LIMIT)?;
+        let failure = process::tail(&examples.text(), EXAMPLE_LINES_MAX);
+        checks.that("each open finding still has its example", examples.status.success(), failure);
+    }
+    Ok(checks.tally())
 }
 
-fn check(output: &Output, seed_count: u64) -> Result<Tally> {
+fn check(output: &Output, seed_count: u64, required_counts: &[&str]) -> Result<Tally> {
     let last_line = output.stdout.lines().last().unwrap_or_default();
     let summary: Summary = serde_json::from_str(last_line).with_context(|| {
         format!(
@@ -67,6 +91,11 @@ fn check(output: &Output, seed_count: u64) -> Result<Tally> {
         checks.that(format_args!("seed {seed}"), false, format_args!("{verdict}; repeat it with `{repeat}`"));
     }
 
+    for what in required_counts {
+        let is_counted = summary.counts.get(*what).is_some_and(|count| *count > 0);
+        checks.that(format_args!("the seeds have {what}"), is_counted, "none has; run more or other seeds");
+    }
+
     let run_count = summary.passed + summary.failed.len() as u64;
     checks.that("every seed is run", run_count == seed_count, format_args!("{run_count} of {seed_count}"));
     checks.that(format_args!("{PROGRAM} succeeds"), output.status.success(), output.status);
@@ -84,7 +113,7 @@ mod tests {
     fn passes(code: i32, stdout: &str) -> bool {
         let status = ExitStatus::from_raw(code << 8);
         let output = Output { status, stdout: stdout.to_owned(), stderr: String::new() };
-        check(&output, 2).is_ok_and(|tally| tally.failed == 0)
+        check(&output, 2, &["commits"]).is_ok_and(|tally| tally.failed == 0)
     }
 
     #[test]
@@ -93,8 +122,9 @@ mod tests {
         assert!(passes(0, &format!("seed 0\nseed 1\n{both_passed}\n")));
 
         assert!(!passes(1, both_passed));
-        assert!(!passes(0, r#"{"passed": 1, "failed": [1], "counts": {}}"#));
-        assert!(!passes(0, r#"{"passed": 1, "failed": [], "counts": {}}"#));
+        assert!(!passes(0, r#"{"passed": 1, "failed": [1], "counts": {"commits": 9}}"#));
+        assert!(!passes(0, r#"{"passed": 1, "failed": [], "counts": {"commits": 9}}"#));
+        assert!(!passes(0, r#"{"passed": 2, "failed": [], "counts": {}}"#));
         assert!(!passes(0, "seed 0\n"));
     }
 }

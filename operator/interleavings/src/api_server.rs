@@ -4,13 +4,13 @@
 //!
 //! It validates nothing, applies defaults only to custom resources, and supports a single field manager.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
 
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
-use crate::call::{CLUSTER, Call, Kind, PDB, POD, PVC, STATEFUL_SET, TOPIC, Verb};
+use crate::call::{Call, DEPLOYMENT, Kind, PDB, POD, PVC, STATEFUL_SET, Verb};
 use crate::object::{self, fields, has_label, is_terminating, list, number, selects};
 
 /// The only namespace.
@@ -66,6 +66,15 @@ impl ApiServer {
         result
     }
 
+    /// The UIDs of all objects.
+    pub fn uids(&self) -> BTreeSet<String> {
+        self.objects
+            .values()
+            .flat_map(BTreeMap::values)
+            .map(|object| object::uid(object).to_owned())
+            .collect()
+    }
+
     fn execute(&mut self, call: &Call, now: Timestamp) -> ApiResult {
         let kind = call.kind;
         let body = &call.body;
@@ -104,7 +113,8 @@ impl ApiServer {
         metadata["creationTimestamp"] = json!(now.to_string());
 
         match call.kind {
-            CLUSTER | TOPIC | STATEFUL_SET | PDB => metadata["generation"] = json!(1),
+            STATEFUL_SET | DEPLOYMENT | PDB => metadata["generation"] = json!(1),
+            kind if kind.is_custom() => metadata["generation"] = json!(1),
             PVC => metadata["finalizers"] = json!(["kubernetes.io/pvc-protection"]),
             POD => object["status"] = json!({"phase": "Pending"}),
             _ => {}
@@ -119,7 +129,7 @@ impl ApiServer {
             return Err(CONFLICT);
         }
 
-        let ignores_uid = *verb == Verb::MergeStatus && [CLUSTER, TOPIC].contains(kind);
+        let ignores_uid = *verb == Verb::MergeStatus && kind.is_custom();
         if differs(&body["metadata"], &live, "uid") && !ignores_uid {
             return Err(INVALID);
         }
@@ -144,7 +154,7 @@ impl ApiServer {
             .history
             .iter()
             .any(|change| change.event_type == "ADDED" && Arc::ptr_eq(&change.object, &live));
-        if object == *live && !(is_as_created && [CLUSTER, TOPIC].contains(kind)) {
+        if object == *live && !(is_as_created && kind.is_custom()) {
             return Ok(live);
         }
         if object["spec"] != live["spec"] {

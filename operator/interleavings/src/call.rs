@@ -16,14 +16,21 @@ pub struct Kind {
     pub api_version: &'static str,
 }
 
+impl Kind {
+    /// Whether it is one of Ottla's custom resources.
+    pub fn is_custom(self) -> bool {
+        self.api_version == api::API_VERSION
+    }
+}
+
 const fn kind(api_version: &'static str, name: &'static str, plural: &'static str) -> Kind {
     Kind { plural, name, api_version }
 }
 
 pub const CLUSTER: Kind = kind(api::API_VERSION, "KafkaCluster", "kafkaclusters");
 pub const TOPIC: Kind = kind(api::API_VERSION, "KafkaTopic", "kafkatopics");
-const USER: Kind = kind(api::API_VERSION, "KafkaUser", "kafkausers");
-const LINK: Kind = kind(api::API_VERSION, "KafkaMirrorLink", "kafkamirrorlinks");
+pub const USER: Kind = kind(api::API_VERSION, "KafkaUser", "kafkausers");
+pub const LINK: Kind = kind(api::API_VERSION, "KafkaMirrorLink", "kafkamirrorlinks");
 const EXTERNAL_CLUSTER: Kind = kind(api::API_VERSION, "KafkaExternalCluster", "kafkaexternalclusters");
 const GROUP: Kind = kind(api::API_VERSION, "KafkaGroup", "kafkagroups");
 const SCHEMA: Kind = kind(api::API_VERSION, "KafkaSchema", "kafkaschemas");
@@ -34,11 +41,12 @@ pub const PVC: Kind = kind("v1", "PersistentVolumeClaim", "persistentvolumeclaim
 pub const SECRET: Kind = kind("v1", "Secret", "secrets");
 pub const SERVICE: Kind = kind("v1", "Service", "services");
 pub const STATEFUL_SET: Kind = kind("apps/v1", "StatefulSet", "statefulsets");
+pub const DEPLOYMENT: Kind = kind("apps/v1", "Deployment", "deployments");
 pub const PDB: Kind = kind("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets");
 pub const LEASE: Kind = kind("coordination.k8s.io/v1", "Lease", "leases");
 pub const SERVICE_ACCOUNT: Kind = kind("v1", "ServiceAccount", "serviceaccounts");
 const POLICY: Kind = kind("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies");
-pub const KINDS: [Kind; 18] = [
+pub const KINDS: [Kind; 19] = [
     CLUSTER,
     EXTERNAL_CLUSTER,
     TOPIC,
@@ -53,6 +61,7 @@ pub const KINDS: [Kind; 18] = [
     SECRET,
     SERVICE,
     STATEFUL_SET,
+    DEPLOYMENT,
     PDB,
     LEASE,
     SERVICE_ACCOUNT,

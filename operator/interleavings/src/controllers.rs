@@ -1,22 +1,30 @@
-//! Models of the built-in Kubernetes controllers: StatefulSet, disruption (PDB) and PVC protection.
+//! Models of the built-in Kubernetes controllers: StatefulSet, disruption (PDB), PVC protection, Deployment and the
+//! garbage collector.
 
 use std::sync::Arc;
 
 use env::Env;
 use serde_json::{Value, json};
 
-use crate::call::{Kind, PDB, POD, PVC, SERVICE_ACCOUNT, STATEFUL_SET, Verb};
+use crate::call::{DEPLOYMENT, KINDS, Kind, PDB, POD, PVC, SERVICE_ACCOUNT, STATEFUL_SET, Verb};
 use crate::harness::Harness;
 use crate::object::{
     fields, is_ready, is_terminating, list, name, number, ordinal, ordinals, selects, text, uid,
 };
-use crate::pod;
+use crate::{pod, worker};
 
 /// Starts the controllers. Each reacts to changes after its own random delay.
 pub fn start(harness: &Arc<Harness>) {
     spawn_controller(harness, STATEFUL_SET, stateful_set);
     spawn_controller(harness, PDB, pdb);
     spawn_controller(harness, PVC, pvc);
+}
+
+/// Also starts the controllers that only links and deleted resources need.
+pub fn start_all(harness: &Arc<Harness>) {
+    start(harness);
+    spawn_controller(harness, DEPLOYMENT, deployment);
+    harness.env.spawn("garbage collector", collect_garbage(Arc::clone(harness)));
 }
 
 fn spawn_controller(harness: &Arc<Harness>, kind: Kind, reconcile: fn(&Arc<Harness>, &Value)) {
@@ -73,6 +81,54 @@ fn stateful_set(harness: &Arc<Harness>, set: &Value) {
 
     let ready_count = pods.iter().filter(|pod| is_ready(pod)).count();
     update_status(harness, STATEFUL_SET, set, json!({"replicas": pods.len(), "readyReplicas": ready_count}));
+}
+
+/// Reconciles the Deployment of a link's workers, without a ReplicaSet in between. Old pods stop before new ones start.
+fn deployment(harness: &Arc<Harness>, deployment: &Value) {
+    let template = &deployment["spec"]["template"];
+    let hash = text(&template["metadata"]["annotations"]["ottla.dev/revision"]);
+    let pods = pods_of(harness, deployment);
+
+    for pod in pods.iter().filter(|pod| pod["metadata"]["labels"]["pod-template-hash"] != hash) {
+        harness.write(Verb::Delete, POD, name(pod), json!({}));
+    }
+    if pods.len() < number(&deployment["spec"]["replicas"]) as usize {
+        let mut pod = template.clone();
+        let replica_set = format!("{}-{hash}", name(deployment));
+        pod["metadata"]["labels"]["pod-template-hash"] = json!(hash);
+        pod["metadata"]["ownerReferences"] = json!([{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": replica_set, "uid": uid(deployment)}]);
+
+        let pod_name = format!("{}-{}", name(deployment), harness.api.lock().history.len());
+        let pod = harness.create(POD, &pod_name, pod);
+        harness.env.spawn("worker", worker::run(Arc::clone(harness), pod));
+    }
+
+    let ready_count = pods.iter().filter(|pod| is_ready(pod)).count();
+    update_status(
+        harness,
+        DEPLOYMENT,
+        deployment,
+        json!({"replicas": pods.len(), "readyReplicas": ready_count}),
+    );
+}
+
+/// Deletes the objects whose owners are all gone.
+async fn collect_garbage(harness: Arc<Harness>) {
+    loop {
+        harness.pause(100..1000).await;
+        let change = harness.change();
+        let uids = harness.api.lock().uids();
+
+        for kind in KINDS {
+            for object in harness.all(kind).iter().filter(|object| !is_terminating(object)) {
+                let owners = list(&object["metadata"]["ownerReferences"]);
+                if !owners.is_empty() && owners.iter().all(|owner| !uids.contains(text(&owner["uid"]))) {
+                    harness.write(Verb::Delete, kind, name(object), json!({}));
+                }
+            }
+        }
+        change.await;
+    }
 }
 
 /// Reconciles a PDB with `maxUnavailable`.

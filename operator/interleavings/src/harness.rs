@@ -1,6 +1,6 @@
 //! The state that all parts of one run share.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32};
@@ -13,13 +13,16 @@ use jiff::Timestamp;
 use model::{NodeId, Offset};
 use node::Node;
 use parking_lot::Mutex;
-use serde_json::Value;
-use sim::{SimEnv, World};
+use render::VolumeContents;
+use serde_json::{Value, json};
+use sim::{Host, SimEnv, World};
 use tokio::sync::Notify;
 
-use crate::api_server::{ApiResult, ApiServer};
-use crate::call::{Call, Kind, LEASE, Verb};
+use crate::api_server::{ApiResult, ApiServer, NAMESPACE};
+use crate::call::{Call, Kind, LEASE, POD, STATEFUL_SET, Verb};
 use crate::invariants::InvariantChecker;
+use crate::object::{name, ordinals};
+use crate::store::Store;
 
 /// Event counts, by name.
 pub type Counts = BTreeMap<&'static str, u64>;
@@ -45,14 +48,37 @@ pub struct Harness {
     pub rack_count: AtomicI32,
     /// Selects the operator's calls to reject, as an admission policy would.
     pub forbids: Mutex<fn(&Call) -> bool>,
+    /// Whether the namespace is being deleted, so that nothing can be created in it.
+    pub is_namespace_terminating: AtomicBool,
+    /// The clusters whose brokers cannot run.
+    pub outages: Mutex<BTreeSet<String>>,
+    /// What the formatted volumes hold, by their log directories.
+    pub volumes: Mutex<BTreeMap<String, VolumeContents>>,
+    /// The buckets, by their URLs.
+    stores: Mutex<BTreeMap<String, Store>>,
+    /// Whether [`Self::checker`] applies. It knows one cluster, and counts the reasons for its restarts.
+    pub checks_invariants: bool,
     pub checker: Mutex<InvariantChecker>,
     pub counts: Mutex<Counts>,
 }
 
 impl Harness {
     pub fn new(seed: u64) -> Arc<Self> {
-        let world = World::new(seed);
+        Arc::new(Self::from_seed(seed))
+    }
+
+    /// A history has several clusters and its own ledger, and decides itself when the operator crashes.
+    pub fn for_histories(seed: u64) -> Arc<Self> {
         Arc::new(Self {
+            injects_faults: AtomicBool::new(false),
+            checks_invariants: false,
+            ..Self::from_seed(seed)
+        })
+    }
+
+    fn from_seed(seed: u64) -> Self {
+        let world = World::new(seed);
+        Self {
             env: world.host("kubernetes").boot(),
             world,
             api: Mutex::default(),
@@ -63,9 +89,14 @@ impl Harness {
             expire_next_watch: AtomicBool::new(false),
             rack_count: AtomicI32::new(1),
             forbids: Mutex::new(|_| false),
+            is_namespace_terminating: AtomicBool::new(false),
+            outages: Mutex::default(),
+            volumes: Mutex::default(),
+            stores: Mutex::default(),
+            checks_invariants: true,
             checker: Mutex::default(),
             counts: Mutex::default(),
-        })
+        }
     }
 
     pub fn handle(&self, call: &Call) -> ApiResult {
@@ -99,12 +130,55 @@ impl Harness {
         self.write(Verb::Create, kind, name, object)
     }
 
+    pub fn delete_if_exists(&self, kind: Kind, name: &str) {
+        if self.get(kind, name).is_some() {
+            self.write(Verb::Delete, kind, name, json!({}));
+        }
+    }
+
     pub fn get(&self, kind: Kind, name: &str) -> Option<Arc<Value>> {
         self.api.lock().get(kind, name)
     }
 
     pub fn all(&self, kind: Kind) -> Vec<Arc<Value>> {
         self.api.lock().all(kind)
+    }
+
+    /// The objects with a cluster's label.
+    pub fn of_cluster(&self, kind: Kind, cluster: &str) -> Vec<Arc<Value>> {
+        let mut objects = self.all(kind);
+        objects.retain(|object| object["metadata"]["labels"]["ottla.dev/cluster"] == cluster);
+        objects
+    }
+
+    /// The addresses of the pods that a cluster's StatefulSets are to have.
+    pub fn broker_addresses(&self, cluster: &str, port: u16) -> Vec<String> {
+        let sets = self.of_cluster(STATEFUL_SET, cluster);
+        let pods = sets.iter().flat_map(|set| ordinals(set).map(|id| format!("{}-{id}", name(set))));
+        pods.map(|pod| format!("{}:{port}", self.pod_host(cluster, &pod).name())).collect()
+    }
+
+    /// The host of a node's pod. It outlives the pod, and has the pod's volumes.
+    pub fn pod_host(&self, cluster: &str, pod: &str) -> Host {
+        self.world.host(&format!("{pod}.{cluster}-pods.{NAMESPACE}.svc"))
+    }
+
+    /// Kills a cluster's brokers. They start again once it is removed from [`Self::outages`].
+    pub fn begin_outage(&self, cluster: &str) {
+        self.outages.lock().insert(cluster.to_owned());
+        for pod in self.of_cluster(POD, cluster) {
+            self.pod_host(cluster, name(&pod)).kill();
+        }
+    }
+
+    /// The bucket with this URL, which is empty at first.
+    pub fn store(&self, url: &str) -> Store {
+        self.stores.lock().entry(url.to_owned()).or_insert_with(|| Store::new(&self.world)).clone()
+    }
+
+    /// The true time, in milliseconds since the epoch.
+    pub fn now_ms(&self) -> i64 {
+        self.env.wall_clock().0
     }
 
     /// The newest metadata that a node knows to be committed.

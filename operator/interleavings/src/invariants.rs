@@ -21,7 +21,6 @@ use crate::pod;
 /// The history that the checks need.
 #[derive(Default)]
 pub struct InvariantChecker {
-    volumes: BTreeSet<String>,
     cluster_id: Option<String>,
     initial_voters: Option<Vec<NodeId>>,
     /// The desired values of the fields whose change restarts pods.
@@ -46,13 +45,8 @@ pub struct Round {
 }
 
 impl InvariantChecker {
-    pub fn is_formatted(&self, volume: &str) -> bool {
-        self.volumes.contains(volume)
-    }
-
     /// Invariant: all volumes are formatted with the same cluster ID and initial voters.
-    pub fn check_format(&mut self, volume: &str, format: &Format) {
-        self.volumes.insert(volume.to_owned());
+    pub fn check_format(&mut self, format: &Format) {
         let first = self.cluster_id.get_or_insert_with(|| format.cluster_id.clone());
         assert!(*first == format.cluster_id, "two clusters: {first} and {}", format.cluster_id);
         if let InitialControllers::Listed(voters) = &format.controllers {

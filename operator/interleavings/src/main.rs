@@ -1,26 +1,29 @@
 //! `ottla-interleavings` runs the real operator and real nodes on a model of Kubernetes, in virtual time, from a seed.
-//! See `docs/internals/interleavings.md`.
+//! See `docs/internals/interleavings.md`, and `histories.md` beside it.
 
 mod api_server;
 mod call;
 mod controllers;
 mod desired;
 mod harness;
+mod histories;
 mod invariants;
 mod object;
 mod operator;
 mod pod;
 mod replay;
 mod run;
+mod seeds;
+mod store;
 #[cfg(test)]
 mod tests;
+mod worker;
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use anyhow::{Context as _, Result, anyhow};
-use clap::Parser;
+use anyhow::{Context as _, Result};
+use clap::{Parser, Subcommand};
 use parking_lot::Mutex;
 use serde_json::json;
 
@@ -36,8 +39,10 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// Runs the operator and its brokers on a model of Kubernetes, kills the operator between any two calls, and checks the
 /// cluster's invariants. The last line of output is a JSON summary.
 #[derive(Parser)]
-#[command(version)]
+#[command(version, args_conflicts_with_subcommands = true)]
 struct Arguments {
+    #[command(subcommand)]
+    command: Option<Command>,
     /// How many seeds to run.
     #[arg(long, default_value_t = 100)]
     seeds: u64,
@@ -49,8 +54,13 @@ struct Arguments {
     #[arg(long)]
     replay: bool,
     /// Print the logs of the operator, the nodes and Kubernetes to stderr, at this level and above.
-    #[arg(long, value_name = "LEVEL")]
+    #[arg(long, value_name = "LEVEL", global = true)]
     log: Option<tracing::Level>,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    Histories(histories::Arguments),
 }
 
 #[expect(clippy::print_stdout, reason = "users and the verify command read the output")]
@@ -65,29 +75,24 @@ fn main() -> ExitCode {
             .init();
     }
 
-    let seeds = Mutex::new(arguments.first_seed..arguments.first_seed + arguments.seeds);
+    if let Some(Command::Histories(arguments)) = &arguments.command {
+        return histories::main(arguments);
+    }
+
     let sums = Mutex::new(Counts::new());
     let failed = Mutex::new(Vec::new());
-    let work = || {
-        for seed in std::iter::from_fn(|| seeds.lock().next()) {
-            let harness = Harness::new(seed);
-            if let Err(error) = check(&harness, arguments.replay) {
-                println!("seed {seed} FAILED: {error:#}");
-                println!("  repeat it: ottla-interleavings --seeds 1 --first-seed {seed} --log info");
-                failed.lock().push(seed);
-                continue;
-            }
-            let counts = harness.counts.lock();
-            let count = counts.get(INTERLEAVINGS).unwrap_or(&0);
-            println!("seed {seed} hash {}: {count} {INTERLEAVINGS}", harness.world.trace_hash());
-            counts.iter().for_each(|(what, count)| *sums.lock().entry(what).or_default() += count);
+    seeds::for_each(arguments.first_seed, arguments.seeds, |seed| {
+        let harness = Harness::new(seed);
+        if let Err(error) = check(&harness, arguments.replay) {
+            println!("seed {seed} FAILED: {error:#}");
+            println!("  repeat it: ottla-interleavings --seeds 1 --first-seed {seed} --log info");
+            failed.lock().push(seed);
+            return;
         }
-    };
-
-    std::thread::scope(|scope| {
-        for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
-            std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work).expect("a thread");
-        }
+        let counts = harness.counts.lock();
+        let count = counts.get(INTERLEAVINGS).unwrap_or(&0);
+        println!("seed {seed} hash {}: {count} {INTERLEAVINGS}", harness.world.trace_hash());
+        counts.iter().for_each(|(what, count)| *sums.lock().entry(what).or_default() += count);
     });
 
     let failed = failed.into_inner();
@@ -98,12 +103,7 @@ fn main() -> ExitCode {
 
 fn check(harness: &Arc<Harness>, replays: bool) -> Result<()> {
     harness.api.lock().record = replays.then(Vec::new);
-    let outcome = catch_unwind(AssertUnwindSafe(|| run::run(harness)));
-    harness.world.end();
-    outcome.map_err(|panic| {
-        let message = panic.downcast_ref::<String>().map(String::as_str);
-        anyhow!("{}", message.or(panic.downcast_ref::<&str>().copied()).unwrap_or("a panic"))
-    })?;
+    seeds::catch_panic(harness, || run::run(harness))?;
 
     if replays {
         replay::send_rare_requests(harness);

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use serde_json::Value;
 
 /// The string, or an empty one if it is missing.
@@ -48,9 +49,20 @@ pub fn is_terminating(object: &Value) -> bool {
     !object["metadata"]["deletionTimestamp"].is_null()
 }
 
+/// The condition of a type, or null.
+pub fn condition<'a>(object: &'a Value, condition_type: &str) -> &'a Value {
+    let mut conditions = list(&object["status"]["conditions"]).iter();
+    conditions.find(|one| one["type"] == condition_type).unwrap_or(&Value::Null)
+}
+
 /// The `Ready` condition.
 pub fn readiness(object: &Value) -> &Value {
-    list(&object["status"]["conditions"]).iter().find(|one| one["type"] == "Ready").unwrap_or(&Value::Null)
+    condition(object, "Ready")
+}
+
+/// The text under a key of a Secret.
+pub fn secret_value(secret: &Value, key: &str) -> Option<String> {
+    String::from_utf8(BASE64_STANDARD.decode(secret["data"][key].as_str()?).ok()?).ok()
 }
 
 pub fn is_ready(object: &Value) -> bool {

@@ -131,7 +131,7 @@ impl Connection {
         let Some(call) = Call::from_http(&head, &body.collect_bytes().await?) else {
             // The operator may read its namespace and nodes, and is not allowed to create events.
             return Ok(unary_response(match head.uri.path().rsplit_once('/') {
-                Some(("/api/v1/namespaces", NAMESPACE)) => Ok(Arc::new(json!({"metadata": {}}))),
+                Some(("/api/v1/namespaces", NAMESPACE)) => Ok(Arc::new(self.namespace())),
                 Some(("/api/v1/nodes", node)) => {
                     let rack = ordinal(node) % self.harness.rack_count.load(Ordering::Relaxed);
                     Ok(Arc::new(json!({"metadata": {"labels": {RACK_LABEL: rack.to_string()}}})))
@@ -157,6 +157,14 @@ impl Connection {
         Ok(unary_response(result.await.expect("the API server never stops")))
     }
 
+    fn namespace(&self) -> Value {
+        if self.harness.is_namespace_terminating.load(Ordering::Relaxed) {
+            json!({"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}, "status": {"phase": "Terminating"}})
+        } else {
+            json!({"metadata": {}})
+        }
+    }
+
     async fn deliver(&self, call: Call) -> ApiResult {
         let rarely = if call.is_write() { 40 } else { 400 };
         self.delay("late calls", rarely).await;
@@ -169,10 +177,18 @@ impl Connection {
         }
 
         let before = self.harness.get(call.kind, &call.name);
+        let creates =
+            before.is_none() && matches!(call.verb, Verb::Create | Verb::Apply) && call.kind != LEASE;
+        if creates && self.harness.is_namespace_terminating.load(Ordering::Relaxed) {
+            return Err(403);
+        }
+
         let result = self.harness.handle(&call);
         match &result {
             Ok(after) if call.is_write() && call.kind != LEASE => {
-                invariants::check_write(&self.harness, &call, before.as_deref(), after);
+                if self.harness.checks_invariants {
+                    invariants::check_write(&self.harness, &call, before.as_deref(), after);
+                }
                 if before.as_ref() != Some(after) {
                     self.spend(&self.writes_left);
                 }

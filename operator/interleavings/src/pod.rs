@@ -4,12 +4,16 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::RemoteStorage;
 use client::Client;
 use env::{Env, Listener, Net};
 use futures::FutureExt;
 use model::NodeId;
 use node::{Node, NodeConfig};
-use render::{Address, CertificateFiles, LocalFacts, NodeRole, NodeSpec, Placement};
+use render::{
+    Address, CertificateFiles, LocalFacts, NodeRole, NodeSpec, Placement, UNKNOWN_CLUSTER_ID, VolumeContents,
+    VolumeReport,
+};
 use serde_json::{Value, json};
 use server::config::Settings;
 use sim::SimEnv;
@@ -17,6 +21,7 @@ use storage::{ControllerEndpoint, Format, InitialController, InitialControllers}
 
 use crate::call::{POD, Verb};
 use crate::harness::{self, Harness};
+use crate::histories::scale;
 use crate::object::{is_terminating, name, number, text};
 
 /// An image that cannot be pulled.
@@ -52,16 +57,28 @@ pub async fn run(harness: Arc<Harness>, object: Arc<Value>, log_dirs: Vec<String
     let address = agent.net().listen("", 0).await.and_then(|any| any.local_addr()).expect("a free port").ip();
     let log_dirs: Vec<&str> = log_dirs.iter().map(String::as_str).collect();
     let rack = if spec.rack.is_some() { rack(&harness, name(&object)).await } else { None };
-    let config = configure(name(&object), &spec, &placement, &log_dirs, rack);
+    let mut config = configure(name(&object), &spec, &placement, &log_dirs, rack);
+    if let Some((remote, desired)) = config.remote.as_mut().zip(spec.remote.as_ref()) {
+        remote.bucket = Arc::new(harness.store(&desired.storage.url));
+        scale::shorten_intervals(remote);
+    }
     let is_broker = spec.roles.contains(&NodeRole::Broker);
     let pod = Arc::new(Pod { harness: Arc::clone(&harness), object, placement, config, is_broker, address });
     harness.pause(100..2000).await;
-    if let Err(reason) = pod.prepare(&agent, &log_dirs).await {
+    if pod.placement.cluster_id == UNKNOWN_CLUSTER_ID {
+        pod.report_volumes(&log_dirs);
+        pod.deleted().await;
+    } else if let Err(reason) = pod.prepare(&agent, &log_dirs, spec.remote.is_some()).await {
         pod.report("Pending", json!({"waiting": {"reason": reason}}), /* is_ready */ false);
         pod.deleted().await;
     }
 
     while !pod.is_deleted() {
+        if harness.outages.lock().contains(&spec.cluster_name) {
+            harness.pause(500..1500).await;
+            continue;
+        }
+
         pod.report_running(/* is_ready */ false);
         host.start(|env| Arc::clone(&pod).run_node(env)).ended().await;
         pod.report("Running", json!({"terminated": {"exitCode": 0}}), /* is_ready */ false);
@@ -69,6 +86,14 @@ pub async fn run(harness: Arc<Harness>, object: Arc<Value>, log_dirs: Vec<String
     }
 
     harness.write(Verb::Delete, POD, name(&pod.object), json!({"gracePeriodSeconds": 0}));
+}
+
+/// Completes when the kubelet has noticed a pod's deletion.
+pub async fn deletion(harness: Arc<Harness>, name: String) {
+    while harness.get(POD, &name).is_some_and(|pod| !is_terminating(&pod)) {
+        harness.change().await;
+    }
+    harness.pause(10..300).await;
 }
 
 /// Waits until the operator has annotated the pod with its rack, or the pod is deleted.
@@ -101,7 +126,7 @@ fn configure(
 
 impl Pod {
     /// Formats new volumes. The error is the reason that a kubelet reports for a container that does not start.
-    async fn prepare(&self, agent: &SimEnv, log_dirs: &[&str]) -> Result<(), &'static str> {
+    async fn prepare(&self, agent: &SimEnv, log_dirs: &[&str], has_bucket: bool) -> Result<(), &'static str> {
         let node_id = self.config.node_id;
         let placement = &self.placement;
         if image(&self.object) == BROKEN_IMAGE {
@@ -113,8 +138,10 @@ impl Pod {
 
         let voters = placement.initial_controllers.iter().map(|text| voter(text).expect("a voter"));
         let voters: Vec<InitialController> = voters.collect();
-        let levels = [("metadata.version", 30), ("eligible.leader.replicas.version", 1)];
-        for log_dir in log_dirs.iter().filter(|log_dir| !self.harness.checker.lock().is_formatted(log_dir)) {
+        let mut levels = vec![("metadata.version", 30), ("eligible.leader.replicas.version", 1)];
+        levels.extend(has_bucket.then_some((RemoteStorage::FEATURE, RemoteStorage::IMMUTABLE_LEVEL)));
+        for log_dir in log_dirs.iter().filter(|log_dir| !self.harness.volumes.lock().contains_key(**log_dir))
+        {
             if placement.formed_nodes.contains(&node_id.0) {
                 return Err("CrashLoopBackOff");
             }
@@ -125,7 +152,7 @@ impl Pod {
                 node_id,
                 log_dirs: vec![log_dir.into()],
                 metadata_log_dir: log_dir.into(),
-                feature_levels: levels.map(|(name, level)| (name.to_owned(), level)).into(),
+                feature_levels: levels.iter().map(|(name, level)| ((*name).to_owned(), *level)).collect(),
                 controllers: if is_voter {
                     InitialControllers::Listed(voters.clone())
                 } else {
@@ -133,7 +160,13 @@ impl Pod {
                 },
                 ignore_formatted: false,
             };
-            self.harness.checker.lock().check_format(log_dir, &format);
+            if self.harness.checks_invariants {
+                self.harness.checker.lock().check_format(&format);
+            }
+
+            let contents =
+                VolumeContents::Logs { cluster_id: placement.cluster_id.clone(), node_id: node_id.0 };
+            self.harness.volumes.lock().insert((*log_dir).to_owned(), contents);
             format.run(agent).await.expect("an empty volume");
         }
         Ok(())
@@ -209,12 +242,20 @@ impl Pod {
         self.harness.get(POD, name(&self.object)).is_none_or(|pod| is_terminating(&pod))
     }
 
-    /// Completes when the kubelet has noticed the pod's deletion.
     async fn deleted(&self) {
-        while !self.is_deleted() {
-            self.harness.change().await;
-        }
-        self.harness.pause(10..300).await;
+        deletion(Arc::clone(&self.harness), name(&self.object).to_owned()).await;
+    }
+
+    /// Reports what the volumes hold, as the agent does while the operator does not know the cluster's ID.
+    fn report_volumes(&self, log_dirs: &[&str]) {
+        let formatted = self.harness.volumes.lock().clone();
+        let volumes =
+            log_dirs.iter().map(|dir| formatted.get(*dir).cloned().unwrap_or(VolumeContents::Empty));
+        let message = VolumeReport { volumes: volumes.collect(), image: None }.to_message();
+
+        let agent = json!({"name": "agent", "state": {"terminated": {"exitCode": 23, "message": message}}});
+        let status = json!({"status": {"initContainerStatuses": [agent]}});
+        self.harness.write(Verb::MergeStatus, POD, name(&self.object), status);
     }
 
     fn report_running(&self, is_ready: bool) {

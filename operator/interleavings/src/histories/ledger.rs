@@ -1,0 +1,160 @@
+//! The ledger, which judges a history. It knows only what clients saw and what Ottla said.
+//!
+//! Three kinds of facts come in:
+//!
+//! - **Clients** report the records that they sent, the acknowledgements that they got, and what their group consumed.
+//! - **Statements** say that records may go: a retention in Git, an admin request, a `data-loss` line of a plan.
+//! - **Views** are what a reader found in a cluster between two steps.
+//!
+//! From these, the ledger keeps for each topic the records that it *owes* to readers. A view that lacks an owed record,
+//! without a statement that excuses it, is a [`Finding`]. A restore or a switch *hands over* owed records to another
+//! topic, so the same comparison judges those.
+//!
+//! A status may lag behind the brokers. So what contradicts a green status is first a *doubt*, and becomes a finding only
+//! if it lasts.
+//!
+//! Invariant: this module and those in its folder import nothing of the product, so they share no decision with it.
+
+mod access;
+mod backup;
+mod handover;
+mod log;
+mod records;
+mod statements;
+#[cfg(test)]
+mod tests;
+mod topics;
+mod view;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+pub use access::{AccessView, DeclaredUser, Login};
+pub use backup::{Choice, ListedPoint, PointView};
+pub use records::{GROUP, Outcome, RecordId, TransactionId};
+pub use statements::{Key, Setting, TopicManifest, Waiver};
+pub use view::{ClusterView, PartitionView, Place, TopicView};
+
+use super::finding::{Circumstance, Finding, Symptom};
+use super::site::{Site, TopicAt};
+use access::Access;
+use backup::Backup;
+use handover::Handover;
+use log::Log;
+use records::Records;
+use statements::Statements;
+
+/// A time on the true wall clock, or a duration, in milliseconds.
+pub type Millis = i64;
+
+pub const SECOND: Millis = 1000;
+/// How long a status may contradict the brokers. The operator reconciles each resource once a minute.
+pub const STATUS_LAG_MAX: Millis = 90 * SECOND;
+
+/// An index into [`Ledger::logs`].
+type LogId = usize;
+
+/// What is owed to clients, and what was found to be wrong.
+#[derive(Default)]
+pub struct Ledger {
+    records: Records,
+    /// Every topic that was ever seen. A topic that is created again, or restored, has a new log.
+    logs: Vec<Log>,
+    /// The logs of the topics that exist.
+    live: BTreeMap<TopicAt, LogId>,
+    statements: BTreeMap<TopicAt, Statements>,
+    /// The statements about each cluster's defaults.
+    defaults: BTreeMap<Site, Statements>,
+    /// What a promotion or a failover has promised to the next view of a topic.
+    handovers: BTreeMap<TopicAt, Handover>,
+    /// The cluster that clients use for a topic, if that is not [`Site::Main`].
+    homes: BTreeMap<String, Site>,
+    /// The target of the link that is copying.
+    link_target: Option<Site>,
+    backup: Backup,
+    access: Access,
+    /// The most that a broker's clock has been ahead.
+    clock_ahead_max: Millis,
+    /// What has happened to the whole history.
+    circumstances: BTreeSet<Circumstance>,
+    /// Since when each doubt has lasted, by its subject.
+    doubts: BTreeMap<(Symptom, String), Millis>,
+    findings: Vec<Finding>,
+    /// How often each check had something to check.
+    checks: BTreeMap<&'static str, u64>,
+}
+
+impl Ledger {
+    /// The findings since the last call.
+    pub fn take_findings(&mut self) -> Vec<Finding> {
+        std::mem::take(&mut self.findings)
+    }
+
+    pub fn checks(&self) -> &BTreeMap<&'static str, u64> {
+        &self.checks
+    }
+
+    /// Records something that has happened. It decides no verdict, and only helps to name a finding's cause.
+    pub fn note(&mut self, circumstance: Circumstance) {
+        self.circumstances.insert(circumstance);
+    }
+
+    pub fn report(&mut self, symptom: Symptom, message: String) {
+        self.findings.push(Finding { symptom, circumstances: self.circumstances.clone(), message });
+    }
+
+    /// Reports a contradiction once it has lasted for [`STATUS_LAG_MAX`]. `None` ends the doubt.
+    pub fn doubt(&mut self, now: Millis, symptom: Symptom, subject: &str, contradiction: Option<String>) {
+        let key = (symptom, subject.to_owned());
+        let Some(message) = contradiction else {
+            self.doubts.remove(&key);
+            return;
+        };
+
+        let since = *self.doubts.entry(key.clone()).or_insert(now);
+        if now - since >= STATUS_LAG_MAX {
+            self.doubts.remove(&key);
+            self.report(symptom, format!("for {} s, {message}", (now - since) / SECOND));
+        }
+    }
+
+    /// Whether a later view could turn a doubt, an unfinished erasure or an unstated config into a finding.
+    pub fn is_undecided(&self) -> bool {
+        self.has_doubts() || self.backup.is_erasing() || self.has_unstated_config()
+    }
+
+    pub fn has_doubts(&self) -> bool {
+        !self.doubts.is_empty()
+    }
+
+    /// Forgets all doubts, because a fault or a disaster explains them.
+    pub fn restart_doubts(&mut self) {
+        self.doubts.clear();
+    }
+
+    /// A broker's clock is ahead. As in Kafka, its retention then deletes records sooner.
+    pub fn clock_is_ahead(&mut self, by: Millis) {
+        self.clock_ahead_max = self.clock_ahead_max.max(by);
+    }
+
+    /// The cluster that clients use for a topic.
+    pub fn home(&self, topic: &str) -> Site {
+        self.homes.get(topic).copied().unwrap_or(Site::Main)
+    }
+
+    /// Whether the last view of its cluster had the topic.
+    pub fn exists(&self, topic: &TopicAt) -> bool {
+        self.live.contains_key(topic)
+    }
+
+    fn count(&mut self, check: &'static str, count: usize) {
+        if count > 0 {
+            *self.checks.entry(check).or_default() += count as u64;
+        }
+    }
+
+    fn report_for(&mut self, log: LogId, symptom: Symptom, message: String) {
+        let log = &self.logs[log];
+        let circumstances = &self.circumstances | &log.circumstances;
+        self.findings.push(Finding { symptom, circumstances, message: format!("{}: {message}", log.topic) });
+    }
+}

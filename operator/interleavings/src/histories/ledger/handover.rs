@@ -1,0 +1,106 @@
+//! What a promotion or a failover promises: the records that the source owed are now owed by the target.
+
+use std::collections::BTreeSet;
+
+use super::topics::described;
+use super::{GROUP, Ledger, Millis, Place};
+use crate::histories::finding::{Circumstance, Symptom};
+use crate::histories::site::{Site, TOPICS, TopicAt};
+
+/// The records that the next view of a topic must have, unless a statement excuses them.
+#[derive(Default)]
+pub(super) struct Handover {
+    pub records: BTreeSet<Place>,
+    pub circumstances: BTreeSet<Circumstance>,
+}
+
+impl Ledger {
+    /// A link begins to copy to this cluster, and so makes copies of the topics whose clients are on the other one.
+    pub fn begin_link(&mut self, target: Site) {
+        self.link_target = Some(target);
+        for log in self.live_logs(target) {
+            let name = self.logs[log].topic.name.as_str();
+            if TOPICS.contains(&name) && self.home(name) != target {
+                self.logs[log].is_copy = true;
+            }
+        }
+    }
+
+    /// A commit switches the link. Only what is announced from now on applies to the topics after the switch.
+    pub fn request_switch(&mut self, target: Site) {
+        for name in TOPICS {
+            self.statements_of(&TopicAt::new(target, name)).await_announcement();
+        }
+    }
+
+    /// Ottla says that a topic is promoted, which loses nothing.
+    pub fn promote(&mut self, now: Millis, source: Site, target: &TopicAt) {
+        let records = self.source_records(now, source, target, Millis::MAX);
+        self.count("promoted topics", 1);
+
+        // Whatever retention the copy had, a group must not be moved past records that were there for it.
+        if let Some(&log) = self.live.get(target) {
+            let never_copied = |place: &&Place| self.logs[log].last_view.starts_after(**place);
+            let before_start = Vec::from_iter(records.iter().filter(never_copied).copied());
+            let is_unread = |place: &&Place| !self.records.passed.contains(&place.record);
+            let unread = Vec::from_iter(before_start.iter().filter(is_unread).copied());
+
+            if !before_start.is_empty() {
+                self.note_for(log, Circumstance::CopyStartsLater);
+            }
+            if !unread.is_empty() {
+                let message = format!(
+                    "a safe promotion has moved group {GROUP} past {}, which the source has and the copy lacks",
+                    described(&unread)
+                );
+                self.report_for(log, Symptom::GroupSkips, message);
+            }
+        }
+        self.switch(source, target, records);
+    }
+
+    /// Ottla says that a topic has failed over. Its status had said that everything before `copied_until` is copied.
+    pub fn fail_over(&mut self, now: Millis, source: Site, target: &TopicAt, copied_until: Option<Millis>) {
+        let mut records = self.source_records(now, source, target, copied_until.unwrap_or(Millis::MIN));
+        self.count("topics that failed over", 1);
+
+        // The lag says nothing about the start of a copy.
+        if let Some(&log) = self.live.get(target) {
+            records.retain(|place| !self.logs[log].last_view.starts_after(*place));
+        }
+        self.switch(source, target, records);
+    }
+
+    /// The records that the source had for certain, and that were committed before a time.
+    fn source_records(&self, now: Millis, source: Site, target: &TopicAt, before: Millis) -> BTreeSet<Place> {
+        let topic = TopicAt::new(source, &target.name);
+        let Some(&log) = self.live.get(&topic) else { return BTreeSet::new() };
+
+        let certain = self.certain_records(now, log);
+        self.logs[log].owed(&self.records, before).filter(|place| certain.contains(place)).collect()
+    }
+
+    fn switch(&mut self, source: Site, target: &TopicAt, records: BTreeSet<Place>) {
+        self.homes.insert(target.name.clone(), target.site);
+
+        // An old topic can have older records than its new source. The group had no way to read those.
+        let source_log = self.live.get(&TopicAt::new(source, &target.name));
+        if let Some((source_log, log)) = source_log.zip(self.live.get(target)) {
+            let source_view = &self.logs[*source_log].last_view;
+            let older = self.logs[*log].entries.keys().filter(|place| source_view.starts_after(**place));
+            self.records.passed.extend(older.map(|place| place.record));
+        }
+
+        if let Some(&log) = self.live.get(target) {
+            let log = &mut self.logs[log];
+            log.is_copy = false;
+            // While it was a copy, it lost whatever its source lost, for reasons that were stated there.
+            log.entries.values_mut().for_each(|entry| entry.is_gone = true);
+
+            let inherited = Vec::from_iter(log.last_view.own_configs.keys().copied());
+            self.statements_of(target).guard_inherited(inherited.into_iter());
+        }
+        let circumstances = [Circumstance::Switched].into();
+        self.handovers.insert(target.clone(), Handover { records, circumstances });
+    }
+}

@@ -1,0 +1,101 @@
+//! Drills: a second cluster from the main cluster's bucket, which may take the bucket over by mistake.
+
+use serde_json::json;
+
+use super::Team;
+use super::backups::RETENTION_CHECK_TIME;
+use crate::call::{CLUSTER, Verb};
+use crate::histories::finding::{Circumstance, Symptom};
+use crate::histories::ledger::{Choice, Millis, SECOND};
+use crate::histories::manifests::{self, Resource};
+use crate::histories::site::Site;
+use crate::histories::step::Pick;
+use crate::object::readiness;
+
+pub(super) const CLUSTER_RESTORE_TIME_MAX: Millis = 150 * SECOND;
+
+impl Team {
+    /// Follows "Run a drill" in `docs/runbooks/restore-from-a-bucket.md`.
+    pub(super) async fn drill(&mut self, pick: Pick, is_exact: bool, takes_over: bool) -> Option<()> {
+        if self.has_drill() || self.backup_client().is_none() {
+            return None;
+        }
+        let choice = match self.choose(pick)? {
+            Choice::Exact(point) if !is_exact => Choice::From(point),
+            choice => choice,
+        };
+
+        let mut manifest = manifests::cluster(Site::Drill, 1, self.setup.default_retention);
+        manifest["spec"]["config"] = self.git.find(&Resource::Cluster(Site::Main))?["spec"]["config"].clone();
+        manifest["spec"]["restore"] = manifests::restore_field(&choice);
+        if takes_over {
+            manifest["spec"]["restore"]["takeOver"] = json!(true);
+            self.note_takeover();
+        }
+
+        self.say(format!("kubectl apply -f - <<EOF\n{}\nEOF", manifests::to_yaml(&manifest)));
+        self.ledger().request_cluster_restore(self.now(), Site::Drill, choice);
+        self.harness.create(CLUSTER, Site::Drill.name(), manifest);
+
+        let limit = (self.faults_end - self.now()).max(0) + CLUSTER_RESTORE_TIME_MAX;
+        let is_decided = |team: &Self| team.cluster_has(Site::Drill, "Ready") || team.is_takeover_refused();
+        if !self.wait_until(limit, is_decided).await {
+            let status = self.harness.get(CLUSTER, Site::Drill.name())?;
+            self.ledger().report(Symptom::RestoreFails, format!("the drill reports {}", readiness(&status)));
+        } else if !self.is_takeover_refused() {
+            self.sleep(RETENTION_CHECK_TIME).await;
+            self.audit_topics(Site::Drill).await;
+        }
+
+        // The manual promises nothing for a drill that stays: it reads objects that the original may delete.
+        self.ledger().lose_cluster(self.now(), Site::Drill);
+        self.count("drills");
+        Some(())
+    }
+
+    pub(super) async fn let_drill_take_over(&mut self) -> Option<()> {
+        if !self.cluster_has(Site::Drill, "Ready") || self.is_bucket_taken || self.backup_client().is_none() {
+            return None;
+        }
+
+        let patch = json!({"spec": {"restore": {"takeOver": true}}});
+        self.say(format!("kubectl patch kafkaclusters.ottla.dev drill --type=merge -p '{patch}'"));
+        self.note_takeover();
+        self.harness.write(Verb::Merge, CLUSTER, Site::Drill.name(), patch);
+        self.wait_until(60 * SECOND, |team| team.cluster_has(Site::Drill, "BackupReady")).await;
+        Some(())
+    }
+
+    pub(super) async fn delete_drill(&mut self) -> Option<()> {
+        if !self.has_drill() {
+            return None;
+        }
+        self.delete_with_volumes(Site::Drill).await;
+
+        // A takeover that was refused or never finished has left the bucket to its owner.
+        self.sleep(15 * SECOND).await;
+        if self.is_bucket_taken && self.cluster_has(Site::Main, "BackupReady") {
+            self.is_bucket_taken = false;
+            self.backup_began = self.now();
+        }
+        Some(())
+    }
+
+    pub(super) fn has_drill(&self) -> bool {
+        self.harness.get(CLUSTER, Site::Drill.name()).is_some()
+    }
+
+    fn is_takeover_refused(&self) -> bool {
+        let drill = self.harness.get(CLUSTER, Site::Drill.name());
+        let reason = drill.map(|drill| readiness(&drill)["reason"].clone()).unwrap_or_default();
+        reason == "BucketInUse" || reason == "RecoveryPointSuperseded"
+    }
+
+    fn note_takeover(&mut self) {
+        self.is_bucket_taken = true;
+        self.has_current_backup = false;
+        self.ledger().note(Circumstance::TakenOver);
+        self.ledger().cancel_erasure();
+        self.count("takeovers");
+    }
+}

@@ -1,0 +1,331 @@
+//! The end of a history: the faults stop, and everything must settle from Git, or name what is needed. Then the team acts on
+//! every green status.
+
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+
+use super::{Team, is_true};
+use crate::call::{CLUSTER, LINK, TOPIC, USER, Verb};
+use crate::histories::finding::Symptom;
+use crate::histories::ledger::{Choice, Key, Millis, SECOND, STATUS_LAG_MAX};
+use crate::histories::manifests::{self, Resource, patched};
+use crate::histories::repository::id_of;
+use crate::histories::scale::ERASURE_TIME;
+use crate::histories::site::{PROTECTED_TOPIC, Site, TOPICS, TopicAt};
+use crate::histories::step::Pick;
+use crate::object::{condition, fields, is_terminating, list, name, readiness, text};
+
+/// How long a resource may stay unsettled without asking for anything.
+const SETTLE_TIME_MAX: Millis = 240 * SECOND;
+const AUDIT_INTERVAL: Millis = 20 * SECOND;
+/// How many remedies a history may need. Each of several resources may ask for its own.
+const REMEDY_COUNT_MAX: usize = 8;
+const APPROVAL: &str = "ottla.dev/approve-recopy";
+
+/// What a status asks for.
+enum Remedy {
+    /// A commit with the first of these merge patches of the resource's `spec` that the plan accepts.
+    Commit(Vec<Value>),
+    /// The main cluster takes its bucket over, with this generation.
+    TakeOver(u32),
+    /// The main cluster's rebuild uses the newest point.
+    RestoreLatest,
+    /// A link may copy topics again.
+    Approve(String),
+    /// This topic is in the way of a link, or its source is deleted.
+    DeleteCopy(TopicAt),
+    /// A cluster allows deletions again.
+    RemovePolicy(Site),
+}
+
+impl Team {
+    pub(super) async fn settle(&mut self) -> Option<()> {
+        self.sleep(self.faults_end - self.now()).await;
+        self.delete_drill().await;
+        self.recover(Pick::Latest, /* cleans_up */ true).await;
+        self.await_settled().await?;
+
+        self.say("# Stop the clients.");
+        self.applications.stop().await;
+        self.write_to_ready_topics().await;
+        self.restore_from_working_backup().await?;
+
+        let deadline = self.now() + ERASURE_TIME + STATUS_LAG_MAX;
+        self.audit().await;
+        while self.ledger().is_undecided() && self.now() < deadline && !self.has_ended() {
+            self.sleep(AUDIT_INTERVAL).await;
+            self.audit().await;
+        }
+        self.count("settled histories");
+        Some(())
+    }
+
+    /// Rule 7. Returns `None` if the history has ended with a finding.
+    async fn await_settled(&mut self) -> Option<()> {
+        let mut waits_since = self.now();
+        let mut remedy_count = 0;
+
+        while !self.has_ended() {
+            if self.wait_until(AUDIT_INTERVAL, |team| team.unsettled().is_empty()).await {
+                return Some(());
+            }
+            self.audit().await;
+
+            // A remedy would hide a green status that is about to be found wrong.
+            let may_act = remedy_count < REMEDY_COUNT_MAX && !self.ledger().has_doubts();
+            if may_act && self.follow_status().await.is_some() {
+                remedy_count += 1;
+                waits_since = self.now();
+            } else if self.now() > waits_since + SETTLE_TIME_MAX {
+                let message = self.describe_unsettled();
+                self.ledger().report(Symptom::Unsettled, message);
+            }
+        }
+        None
+    }
+
+    /// The resources that are being deleted, or whose status does not say that they match Git.
+    pub(super) fn unsettled(&self) -> Vec<Arc<Value>> {
+        let is_settled = |resource: &Value| match text(&resource["kind"]) {
+            "KafkaMirrorLink" if readiness(resource)["reason"] == "NoTopics" => {
+                self.topics_in(manifests::site_of(&resource["spec"]["source"])).is_empty()
+            }
+            "KafkaMirrorLink" => ["Ready", "Promoted", "FailedOver"].iter().any(|it| is_true(resource, it)),
+            "KafkaCluster" if name(resource) == Site::Main.name() => {
+                is_true(resource, "Ready") && is_true(resource, "BackupReady")
+            }
+            _ => is_true(resource, "Ready"),
+        };
+
+        let live = [CLUSTER, TOPIC, USER, LINK].into_iter().flat_map(|kind| self.harness.all(kind));
+        let live = live.filter(|it| {
+            is_terminating(it) || (self.git.manifests.contains_key(&id_of(it)) && !is_settled(it))
+        });
+        let missing =
+            self.git.manifests.iter().filter(|((kind, name), _)| self.harness.get(*kind, name).is_none());
+        live.chain(missing.map(|(_, manifest)| Arc::new(manifest.clone()))).collect()
+    }
+
+    pub(super) fn describe_unsettled(&self) -> String {
+        let describe = |resource: &Arc<Value>| {
+            let is_ready = readiness(resource)["status"] == "True";
+            let failing = condition(resource, if is_ready { "BackupReady" } else { "Ready" });
+            let state = if is_terminating(resource) { " (terminating)" } else { "" };
+            let (kind, name) = id_of(resource);
+            let recopy =
+                resource["status"].get("recopy").map(|it| format!(", and offers {it}")).unwrap_or_default();
+            format!(
+                "{} {name}{state} reports {}: {}{recopy}",
+                kind.name,
+                text(&failing["reason"]),
+                text(&failing["message"])
+            )
+        };
+        Vec::from_iter(self.unsettled().iter().map(describe)).join("; ")
+    }
+
+    pub(super) fn has_remedy(&self, resource: &Value) -> bool {
+        self.remedy_for(resource).is_some()
+    }
+
+    /// Does what the first status that asks for something asks for.
+    pub(super) async fn follow_status(&mut self) -> Option<()> {
+        for resource in self.unsettled() {
+            let Some(remedy) = self.remedy_for(&resource) else { continue };
+            let line = self.outcome.lock().transcript.len();
+
+            if self.apply_remedy(&resource, remedy).await.is_some() {
+                let asking = format!(
+                    "# {} {} reports {}",
+                    text(&resource["kind"]),
+                    name(&resource),
+                    messages(&resource)
+                );
+                self.outcome.lock().transcript.insert(line, asking);
+                self.count("remedies");
+                return Some(());
+            }
+        }
+        None
+    }
+
+    /// Reads a status as a person does: a remedy counts only if the status names it.
+    fn remedy_for(&self, resource: &Value) -> Option<Remedy> {
+        let is_observed = resource["status"]["observedGeneration"] == resource["metadata"]["generation"];
+        if !is_observed || is_terminating(resource) {
+            return None;
+        }
+        let messages = messages(resource);
+        let reason = text(&readiness(resource)["reason"]);
+
+        match id_of(resource).0 {
+            CLUSTER if self.has_drill() || self.is_down(Site::Main) => None,
+            CLUSTER
+                if self.is_rebuilding
+                    && ["RecoveryPointSuperseded", "RecoveryPointNotFound"].contains(&reason) =>
+            {
+                Some(Remedy::RestoreLatest)
+            }
+            CLUSTER => {
+                let (_, rest) =
+                    messages.split_once("takeoverGeneration (ottla.remote.takeover.generation) to ")?;
+                let digits = rest.split(|it: char| !it.is_ascii_digit()).next()?;
+                digits.parse().ok().map(Remedy::TakeOver)
+            }
+            LINK if messages.contains("change the policy") => {
+                Some(Remedy::RemovePolicy(manifests::site_of(&resource["spec"]["target"])))
+            }
+            LINK if resource["status"]["recopy"].is_null() => {
+                let offers_deletion = |problem: &&Value| {
+                    ["delete its copy", "delete it on the target"]
+                        .iter()
+                        .any(|it| text(&problem["message"]).contains(it))
+                };
+                let problem = list(&resource["status"]["problems"]).iter().find(offers_deletion)?;
+                let target = manifests::site_of(&resource["spec"]["target"]);
+                Some(Remedy::DeleteCopy(TopicAt::new(target, text(&problem["topic"]))))
+            }
+            LINK => {
+                resource["status"]["recopy"]["approval"].as_str().map(|it| Remedy::Approve(it.to_owned()))
+            }
+            TOPIC if messages.contains("set remote.storage.enable: true") => {
+                let alternatives = [json!({Key::Tiering.name(): true}), manifests::untiering()];
+                Some(Remedy::Commit(alternatives.map(|config| json!({"config": config})).into()))
+            }
+            _ if messages.contains("adopt") => {
+                Some(Remedy::Commit(vec![json!({"adopt": true, "restore": null})]))
+            }
+            _ => None,
+        }
+    }
+
+    async fn apply_remedy(&mut self, resource: &Value, remedy: Remedy) -> Option<()> {
+        let id = id_of(resource);
+        match remedy {
+            Remedy::Commit(alternatives) => {
+                for spec in alternatives {
+                    let manifest = patched(self.git.manifests.get(&id)?.clone(), &json!({"spec": spec}));
+                    if self.commit(self.git.with(manifest)).await.is_some() {
+                        return Some(());
+                    }
+                }
+                None
+            }
+            Remedy::TakeOver(generation) => {
+                let patch = json!({"spec": {"remoteStorage": {"takeoverGeneration": generation}}});
+                self.commit(self.git.patched(&Resource::Cluster(Site::Main), &patch)?).await?;
+                self.backup_began = self.now();
+                self.wait_until(60 * SECOND, |team| team.cluster_has(Site::Main, "BackupReady")).await;
+                self.is_bucket_taken = false;
+                Some(())
+            }
+            Remedy::DeleteCopy(topic) => {
+                self.stop_managing(&topic).await;
+                if topic.name == PROTECTED_TOPIC && self.remove_policy(topic.site).await.is_some() {
+                    self.wait_until(30 * SECOND, |team| team.cluster_has(topic.site, "Ready")).await;
+                }
+                self.delete_topic(&topic).await
+            }
+            Remedy::RemovePolicy(site) => self.remove_policy(site).await,
+            Remedy::RestoreLatest => {
+                self.set_restore(json!({"ifBackupExists": true})).await?;
+                self.ledger().request_cluster_restore(self.now(), Site::Main, Choice::Latest);
+                Some(())
+            }
+            Remedy::Approve(approval) => {
+                if resource["metadata"]["annotations"][APPROVAL] == approval {
+                    return None;
+                }
+
+                // The manual asks for this before a link deletes a copy.
+                let recopy = &resource["status"]["recopy"];
+                let target = manifests::site_of(&resource["spec"]["target"]);
+                for (name, _) in fields(&recopy["topics"]) {
+                    if list(&recopy["ranges"]).iter().all(|range| range["topic"] != *name) {
+                        self.stop_managing(&TopicAt::new(target, name)).await;
+                    }
+                }
+
+                self.say(format!(
+                    "kubectl annotate --overwrite kafkamirrorlinks.ottla.dev {} {APPROVAL}={approval}",
+                    id.1
+                ));
+                self.harness.write(
+                    Verb::Merge,
+                    LINK,
+                    &id.1,
+                    json!({"metadata": {"annotations": {APPROVAL: approval}}}),
+                );
+                Some(())
+            }
+        }
+    }
+
+    async fn remove_policy(&mut self, site: Site) -> Option<()> {
+        let patch = json!({"spec": {"topicPolicies": null}});
+        self.commit(self.git.patched(&Resource::Cluster(site), &patch)?).await
+    }
+
+    /// Removes a topic's resource and keeps the topic, so that the operator does not create it again once it is deleted.
+    async fn stop_managing(&mut self, topic: &TopicAt) -> Option<()> {
+        let resource = Resource::Topic(topic.clone());
+        self.commit(self.git.patched(&resource, &json!({"spec": {"deletionPolicy": "Retain"}}))?).await;
+        self.commit(self.git.without(&resource)).await?;
+
+        let is_gone = |team: &Self| !team.harness.all(TOPIC).iter().any(|live| resource.matches(live));
+        self.wait_until(30 * SECOND, is_gone).await.then_some(())
+    }
+
+    /// Rule 5: a topic that is `Ready` accepts a record where its clients are.
+    async fn write_to_ready_topics(&self) {
+        for resource in self.harness.all(TOPIC).iter().filter(|resource| is_true(resource, "Ready")) {
+            let topic = manifests::topic_of(resource);
+            let Some(client) =
+                self.client(topic.site).filter(|_| self.ledger().home(&topic.name) == topic.site)
+            else {
+                continue;
+            };
+
+            if self.applications.write(&client, &topic, 0).await.is_none() {
+                let message =
+                    format!("{topic} is Ready, but a write fails: {:?}", client.last_retried_error());
+                self.ledger().report(Symptom::ReadyTopicUnusable, message);
+            }
+        }
+    }
+
+    /// Rule 5: a backup that is ready writes a point, and that point and the pinned ones can be restored.
+    async fn restore_from_working_backup(&mut self) -> Option<()> {
+        let client = self.client(Site::Main)?;
+        self.audit().await;
+        if self.create_point(&client).await.is_none() {
+            let message = "main is Ready and BackupReady, but a requested point is not written, or not whole";
+            self.ledger().report(Symptom::ReadyWithoutBackup, message.to_owned());
+            return None;
+        }
+        self.audit().await;
+
+        let pins = crate::histories::step::PINS.map(Pick::Pin);
+        for pick in pins.into_iter().chain([Pick::Latest]) {
+            for name in TOPICS {
+                if matches!(pick, Pick::Pin(_)) || self.ledger().exists(&TopicAt::new(Site::Main, name)) {
+                    self.restore_beside(name, pick, None).await;
+                }
+                if self.has_ended() {
+                    return None;
+                }
+            }
+        }
+        Some(())
+    }
+}
+
+/// The reasons and messages of a resource's conditions that are `False`, and of a link's problems.
+fn messages(resource: &Value) -> String {
+    let failing = list(&resource["status"]["conditions"]).iter().filter(|it| it["status"] == "False");
+    let texts = failing
+        .chain(list(&resource["status"]["problems"]))
+        .map(|it| format!("{}: {}", text(&it["reason"]), text(&it["message"])));
+    Vec::from_iter(std::collections::BTreeSet::from_iter(texts)).join("; ")
+}
