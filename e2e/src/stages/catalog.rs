@@ -141,7 +141,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("group-configs", Operator, 15, "KafkaGroup against an API server: grants, ownership, a dead-letter queue, a missing CRD", &[Kubernetes], super::group_configs::run),
     Stage::gate("external-clusters", Operator, 23, "resources in an Apache Kafka: observing, adopting, deleting; with --full also refusals, the move and Kafka 3.9", &[Kubernetes, Java, Curl], super::external_clusters::run),
     Stage::extra("interleavings", Simulation, 100, "the operator killed between any two calls, on a model of Kubernetes", &[Kubernetes], super::interleavings::run),
-    Stage::gate("histories", Simulation, 90, "random histories of commits, procedures and disasters, judged by one ledger", &[], super::histories::run),
+    Stage::gate("histories", Simulation, 70, "random histories of commits, procedures and disasters, judged by one ledger", &[], super::histories::run),
     Stage::extra("kubernetes", Operator, 75, "the test Kubernetes itself: volumes, addresses, node failures, cleanup", &[Kubernetes], super::kubernetes::run),
     Stage::extra("demo", Packages, 480, "cargo demo as a user types it, with and without --kubernetes", &[Kubernetes], super::demo::run),
     Stage::gate("rolling-restart", Operator, 136, "from helm install to a rolling restart under load", &[Kubernetes], super::rolling_restart::run),

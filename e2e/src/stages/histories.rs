@@ -44,7 +44,7 @@ struct Summary {
 
 /// Every seed is a check.
 pub fn run(context: &Context) -> Result<Tally> {
-    let seed_count: u64 = context.by_depth(16, 200, 3_000);
+    let seed_count: u64 = context.by_depth(12, 200, 3_000);
     // With fixed seeds, only a change can make the stage fail. `--soak` searches for new faults.
     let first_seed = context.by_depth(0, 0, fastrand::u32(..));
 

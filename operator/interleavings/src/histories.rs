@@ -2,7 +2,8 @@
 //! and under load, and one ledger judges what was lost, exposed or misreported. See `docs/internals/histories.md`.
 //!
 //! ```text
-//! shrink, outcome          a failing history, as few steps that a person can follow
+//! shrink, reproduce        a failing history in as few steps as it needs, and those of the open findings
+//! outcome                  what a run did and found, as a person can follow it
 //! team                     takes the steps, and audits the clusters after each
 //! applications, reader     the clients
 //! step, repository         what a seed draws, and Git with its plan
@@ -19,11 +20,14 @@ mod open_findings;
 mod outcome;
 mod reader;
 mod repository;
+mod reproduce;
 pub mod scale;
 mod shrink;
 mod site;
 mod step;
 mod team;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 use std::process::ExitCode;
@@ -40,7 +44,7 @@ use crate::{controllers, run, seeds};
 use finding::{Finding, Symptom};
 use open_findings::{OPEN, cause_of};
 use outcome::Outcome;
-use step::History;
+use step::{History, Theme};
 use team::Team;
 
 /// A history that takes longer than this in simulated time is stuck.
@@ -53,15 +57,22 @@ pub struct Arguments {
     /// How many seeds to run.
     #[arg(long, default_value_t = 10)]
     seeds: u64,
-    /// The first seed; the others are consecutive.
+    /// The first seed; the others follow it.
     #[arg(long, default_value_t = 0)]
     first_seed: u64,
+    /// Pass over the seeds that lack one of these themes, separated by commas.
+    #[arg(long, value_name = "THEMES", value_delimiter = ',')]
+    themes: Vec<Theme>,
     /// Take only the steps with these numbers, separated by commas. A failure prints them.
     #[arg(long, value_name = "NUMBERS", value_delimiter = ',', num_args = 0..)]
     steps: Option<Vec<usize>>,
     /// Let this open finding fail the run too, so that its history is shrunk and printed.
-    #[arg(long, value_name = "CAUSE", value_parser = Vec::from_iter(OPEN.iter().map(|cause| cause.name)))]
+    #[arg(long, value_name = "CAUSE", value_parser = cause_names())]
     fail_on: Option<String>,
+    /// Instead of seeds, run and print the examples of these open findings, or of all. Fails if one has lost its finding.
+    #[arg(long, value_name = "CAUSE", num_args = 0.., value_parser = cause_names())]
+    #[arg(conflicts_with_all = ["seeds", "first_seed", "themes", "steps", "fail_on"])]
+    examples: Option<Vec<String>>,
     /// Print a failing history as it is, without dropping steps.
     #[arg(long)]
     no_shrink: bool,
@@ -80,8 +91,17 @@ struct Summary {
 
 #[expect(clippy::print_stdout, reason = "users and the verify command read the output")]
 pub fn main(arguments: &Arguments) -> ExitCode {
+    if let Some(names) = &arguments.examples {
+        return reproduce::main(names);
+    }
+
     let summary = Mutex::new(Summary::default());
-    seeds::for_each(arguments.first_seed, arguments.seeds, |seed| {
+    let has_themes = |seed: &u64| {
+        let themes = History::draw(*seed).setup.themes;
+        arguments.themes.iter().all(|theme| themes.contains(theme))
+    };
+    let selected = (arguments.first_seed..=u64::MAX).filter(has_themes).take(arguments.seeds as usize);
+    seeds::for_each(selected, |seed| {
         let outcome = run_history(seed, arguments.steps.as_deref());
         let mut causes = Vec::from_iter(outcome.findings.iter().filter_map(cause_of).map(|cause| cause.name));
         causes.sort_unstable();
@@ -107,6 +127,10 @@ pub fn main(arguments: &Arguments) -> ExitCode {
     let passed = arguments.seeds - failed.len() as u64;
     println!("{}", json!({"passed": passed, "failed": failed, "counts": counts, "open": open}));
     if failed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+fn cause_names() -> Vec<&'static str> {
+    OPEN.iter().map(|cause| cause.name).collect()
 }
 
 impl Arguments {
@@ -141,10 +165,13 @@ fn describe_failure(arguments: &Arguments, seed: u64, outcome: &Outcome, finding
 
 /// Runs a seed's history, or only these of its steps.
 fn run_history(seed: u64, steps: Option<&[usize]>) -> Outcome {
-    let harness = Harness::for_histories(seed);
+    run_in(Harness::for_histories(seed), History::draw(seed), steps)
+}
+
+/// The harness's own seed decides the timing, and the load.
+fn run_in(harness: Arc<Harness>, history: History, steps: Option<&[usize]>) -> Outcome {
     harness.world.limit_time(TIME_LIMIT);
     let outcome = Arc::new(Mutex::new(Outcome::default()));
-    let history = History::draw(seed);
     let steps = steps.map(<[usize]>::to_vec);
 
     let result = seeds::catch_panic(&harness, || {

@@ -81,7 +81,7 @@ fn main() -> ExitCode {
 
     let sums = Mutex::new(Counts::new());
     let failed = Mutex::new(Vec::new());
-    seeds::for_each(arguments.first_seed, arguments.seeds, |seed| {
+    seeds::for_each(arguments.first_seed..arguments.first_seed + arguments.seeds, |seed| {
         let harness = Harness::new(seed);
         if let Err(error) = check(&harness, arguments.replay) {
             println!("seed {seed} FAILED: {error:#}");

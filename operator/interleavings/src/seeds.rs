@@ -8,9 +8,9 @@ use parking_lot::Mutex;
 use crate::STACK_BYTES;
 use crate::harness::Harness;
 
-/// Calls `run` for each of `count` consecutive seeds, on one thread for each core.
-pub fn for_each(first: u64, count: u64, run: impl Fn(u64) + Sync) {
-    let seeds = Mutex::new((0..count).map(|index| first.wrapping_add(index)));
+/// Calls `run` for each seed, on one thread for each core.
+pub fn for_each(seeds: impl Iterator<Item = u64> + Send, run: impl Fn(u64) + Sync) {
+    let seeds = Mutex::new(seeds);
     let work = || std::iter::from_fn(|| seeds.lock().next()).for_each(&run);
 
     std::thread::scope(|scope| {

@@ -77,10 +77,10 @@ impl Applications {
         self.is_stopped.store(false, Ordering::Relaxed);
     }
 
-    /// Writes two records with timestamps of this age. Returns `None` unless they are acknowledged.
-    pub async fn write(&self, client: &Client<SimEnv>, topic: &TopicAt, age: Millis) -> Option<()> {
+    /// Writes two records. Returns `None` unless they are acknowledged.
+    pub async fn write(&self, client: &Client<SimEnv>, topic: &TopicAt) -> Option<()> {
         let (partition, _) = self.any_partition(client, topic).await?;
-        self.write_to(client, topic, &partition, age).await
+        self.write_to(client, topic, &partition, /* age */ 0).await
     }
 
     async fn produce(self, backfills: bool) {

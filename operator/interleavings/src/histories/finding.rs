@@ -69,10 +69,14 @@ pub enum Circumstance {
     Untiered,
     /// The main cluster was lost, and built again from its backup.
     Rebuilt,
-    /// A `KafkaCluster` was created again on its volumes.
+    /// The main cluster's resource was created again on its volumes.
     ClusterRecreated,
     /// A drill has taken the bucket over while its owner was running.
     TakenOver,
+    /// The bucket has got another owner, in any of those three ways.
+    NewOwner,
+    /// The main cluster has topic policies from its backup that Git does not have.
+    InheritedPolicy,
     WrongClock,
     ShortListings,
     EmptyFolders,

@@ -2,10 +2,16 @@
 //!
 //! An entry is as narrow as the ledger can make it, because it also hides every other fault with the same symptom in the
 //! same circumstances. The commit that fixes a cause removes its entry.
+//!
+//! Random seeds have found each of these. The examples were written down from those seeds afterwards, so that they stay
+//! the same when steps are drawn differently.
+
+mod examples;
 
 use super::finding::Circumstance::{self, *};
 use super::finding::Finding;
 use super::finding::Symptom::{self, *};
+use super::step::History;
 
 /// A known fault of the product.
 pub struct Cause {
@@ -15,8 +21,12 @@ pub struct Cause {
     symptoms: &'static [Symptom],
     /// A finding has this cause only if all of these apply.
     circumstances: &'static [Circumstance],
+    /// It must also have this text in its message.
+    mentions: &'static str,
     /// Whether the fault leaves the cluster so broken that every later finding could be a consequence.
     pub ends_history: bool,
+    /// A short history that leads to the finding.
+    pub example: fn() -> History,
 }
 
 /// The first entry that matches is a finding's cause.
@@ -26,105 +36,171 @@ pub const OPEN: &[Cause] = &[
         fault: "A point ends inside a committed transaction, and the restore writes a commit marker there.",
         symptoms: &[HalfTransaction],
         circumstances: &[],
+        mentions: "",
         ends_history: false,
+        example: examples::restore_commits_half_a_transaction,
     },
     Cause {
         name: "exact-restore-splits-transaction",
         fault: "A point is not a consistent cut across partitions.",
         symptoms: &[SplitTransaction],
         circumstances: &[],
+        mentions: "",
         ends_history: false,
+        example: examples::exact_restore_splits_transaction,
     },
     Cause {
         name: "topic-restore-retention-not-held",
         fault: "A restore judges the need for a hold by an object's newest timestamp, and retention deletes its older segments.",
         symptoms: &[RestoredRecordsNotHeld],
         circumstances: &[],
+        mentions: "",
         ends_history: false,
+        example: examples::topic_restore_retention_not_held,
     },
     Cause {
         name: "policy-untiering-deletes-protected-topic",
         fault: "A policy with allowDeletion: false lets tiering be turned off, which deletes the records that are only in the bucket.",
         symptoms: &[ProtectedRecordsLost],
         circumstances: &[Untiered],
+        mentions: "",
         ends_history: false,
+        example: examples::policy_untiering_deletes_protected_topic,
     },
     Cause {
         name: "mirror-failback-skips-unread-records",
         fault: "A promotion is called safe although the copy starts after records that the source has.",
         symptoms: &[GroupSkips, RecordsLost],
         circumstances: &[CopyStartsLater],
+        mentions: "",
         ends_history: false,
+        example: examples::mirror_failback_skips_unread_records,
     },
     Cause {
         name: "plan-misses-loss-at-promotion",
         fault: "After a switch, a KafkaTopic resets the retention that the link had copied, and no plan says so.",
         symptoms: &[RecordsLost],
         circumstances: &[Switched, ConfigReset],
+        mentions: "",
         ends_history: false,
+        example: examples::plan_misses_loss_at_promotion,
     },
     Cause {
         name: "restored-config-reset",
         fault: "The configs of a restored topic are remembered only in its resource's status, and are reset without it.",
         symptoms: &[RecordsLost],
         circumstances: &[TopicRestored, ConfigReset],
+        mentions: "",
         ends_history: false,
+        example: examples::restored_config_reset,
     },
     Cause {
         name: "recreated-without-backup",
         fault: "A KafkaCluster that is created again on its volumes is Ready, and its backup has stopped.",
         symptoms: &[ReadyWithoutBackup],
         circumstances: &[ClusterRecreated],
+        mentions: "",
         ends_history: false,
+        example: examples::recreated_without_backup,
     },
     Cause {
         name: "takeover-has-no-way-back",
         fault: "After a drill's takeover, the original cluster takes its bucket back, but not its tiered records.",
         symptoms: &[ReadyTopicUnusable],
         circumstances: &[TakenOver],
+        mentions: "",
         ends_history: true,
+        example: examples::takeover_has_no_way_back,
     },
     Cause {
         name: "short-listing-deletes-pinned-point",
         fault: "A sweep deletes the objects of a kept point that one listing has left out.",
         symptoms: &[KeptPointCorrupt],
         circumstances: &[ShortListings],
+        mentions: "",
         ends_history: true,
+        example: examples::short_listing_deletes_pinned_point,
     },
     Cause {
         name: "wrong-clock-expires-points",
         fault: "A broker whose clock is ahead deletes the points that are younger than the deletion delay.",
         symptoms: &[KeptPointLost],
         circumstances: &[WrongClock],
+        mentions: "",
         ends_history: true,
+        example: examples::wrong_clock_expires_points,
     },
     Cause {
         name: "taking-back-deletes-local-records",
         fault: "A cluster that takes its bucket back deletes its own records up to the log start that the drill left there.",
-        symptoms: &[RecordsLost],
+        symptoms: &[RecordsLost, HeldRecordsLost],
         circumstances: &[TakenOver],
+        mentions: "",
         ends_history: true,
+        example: examples::taking_back_deletes_local_records,
     },
     Cause {
         name: "short-listing-blocks-restore",
         fault: "A restore is refused because one listing has left out its point.",
         symptoms: &[RestoreFails],
         circumstances: &[ShortListings],
+        mentions: "",
         ends_history: false,
+        example: examples::short_listing_blocks_restore,
     },
     Cause {
         name: "erasure-stops-at-empty-folders",
         fault: "In a store that keeps listing emptied folders, an erasure succeeds and deletes nothing.",
         symptoms: &[ErasedRecordsRemain],
         circumstances: &[EmptyFolders],
+        mentions: "",
         ends_history: false,
+        example: examples::erasure_stops_at_empty_folders,
+    },
+    Cause {
+        name: "erasure-misses-topic-deleted-before-takeover",
+        fault: "An erasure leaves the objects of a topic that was deleted before the bucket got its present owner.",
+        symptoms: &[ErasedRecordsRemain],
+        circumstances: &[NewOwner],
+        mentions: "",
+        ends_history: false,
+        example: examples::erasure_misses_topic_deleted_before_takeover,
+    },
+    Cause {
+        name: "short-listing-delays-erasure",
+        fault: "Objects that an erasure's sweep has not seen in a listing stay for longer than the deletion delay.",
+        symptoms: &[ErasedRecordsRemain],
+        circumstances: &[ShortListings],
+        mentions: "",
+        ends_history: false,
+        example: examples::short_listing_delays_erasure,
+    },
+    Cause {
+        name: "restored-policy-outlives-git",
+        fault: "A rebuilt cluster enforces a policy of its point that Git lacks. That blocks a link back, and no status says how to remove it.",
+        symptoms: &[Unsettled],
+        circumstances: &[InheritedPolicy],
+        mentions: "KafkaMirrorLink",
+        ends_history: true,
+        example: examples::restored_policy_outlives_git,
+    },
+    Cause {
+        name: "link-back-offers-no-new-copy",
+        fault: "If the source of a diverged topic is replaced, the link back asks for the approval of a new copy, and offers none.",
+        symptoms: &[Unsettled],
+        circumstances: &[],
+        mentions: "but offers no approval",
+        ends_history: true,
+        example: examples::link_back_offers_no_new_copy,
     },
     Cause {
         name: "revoked-user-restored",
         fault: "A rebuilt cluster has the logins and ACLs of its point, also those that were revoked since.",
         symptoms: &[RevokedAccessReturns, NotRevoked],
         circumstances: &[Rebuilt],
+        mentions: "",
         ends_history: false,
+        example: examples::revoked_user_restored,
     },
 ];
 
@@ -132,6 +208,7 @@ pub const OPEN: &[Cause] = &[
 pub fn cause_of(finding: &Finding) -> Option<&'static Cause> {
     OPEN.iter().find(|cause| {
         cause.symptoms.contains(&finding.symptom)
+            && finding.message.contains(cause.mentions)
             && cause.circumstances.iter().all(|circumstance| finding.circumstances.contains(circumstance))
     })
 }

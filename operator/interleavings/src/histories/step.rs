@@ -21,7 +21,8 @@ use crate::store::Omission;
 /// How many steps are drawn. Most of them are passed over or never reached.
 const DRAWN_COUNT: usize = 400;
 pub const PINS: [&str; 2] = ["good", "before-release"];
-const HOURS_2: Millis = 7200 * SECOND;
+/// How far a wrong clock is off.
+pub const CLOCK_ERROR: Millis = 7200 * SECOND;
 
 /// What a seed has drawn.
 #[derive(Debug)]
@@ -46,7 +47,7 @@ pub struct Setup {
     pub backfills: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
 pub enum Theme {
     Commits,
     Requests,
@@ -102,6 +103,11 @@ pub enum Action {
         topic: &'static str,
         point: Pick,
         restores_group: bool,
+    },
+    /// Gets an earlier state under the topic's own name: prunes the topic, and then restores it with a commit.
+    RollBack {
+        topic: &'static str,
+        point: Pick,
     },
     ReleaseRetention,
     /// Deletes a topic's records, unless the topic is gone, and then all points so far.
@@ -212,12 +218,13 @@ const KINDS: &[Kind] = &[
         let retention = draw.choose(&[None, Some(SHORT_RETENTION), Some(LONG_RETENTION)]);
         Action::RestoreBeside { topic: draw.topic(), point: draw.pick(), retention }
     }),
-    (Theme::Restores, 5, |draw| Action::Prune(Resource::Topic(TopicAt::new(Site::Main, draw.topic())))),
+    (Theme::Restores, 2, |draw| Action::Prune(Resource::Topic(TopicAt::new(Site::Main, draw.topic())))),
     (Theme::Restores, 30, |draw| Action::RestoreInGit {
         topic: draw.topic(),
         point: draw.pick(),
         restores_group: draw.rng.one_in(2),
     }),
+    (Theme::Restores, 4, |draw| Action::RollBack { topic: draw.topic(), point: draw.pick() }),
     (Theme::Restores, 1, |_| Action::ReleaseRetention),
     (Theme::Restores, 1, |draw| Action::Erase(draw.topic())),
     (Theme::Drills, 5, |draw| Action::Drill {
@@ -243,7 +250,7 @@ const KINDS: &[Kind] = &[
     (Theme::Disasters, 30, |draw| Action::Recover { point: draw.pick(), cleans_up: !draw.rng.one_in(4) }),
     (Theme::Disasters, 3, |_| Action::FollowStatus),
     (Theme::Surroundings, 2, |draw| {
-        let ahead = draw.choose(&[HOURS_2, -HOURS_2]);
+        let ahead = draw.choose(&[CLOCK_ERROR, -CLOCK_ERROR]);
         Action::WrongClock { ahead, duration: draw.duration(), restarts: draw.rng.one_in(3) }
     }),
     (Theme::Surroundings, 4, |draw| Action::ShortListings {

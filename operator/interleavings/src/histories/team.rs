@@ -145,6 +145,7 @@ impl Team {
             Action::RestoreInGit { topic, point, restores_group } => {
                 self.restore_in_git(topic, *point, *restores_group).await
             }
+            Action::RollBack { topic, point } => self.roll_back(topic, *point).await,
             Action::ReleaseRetention => self.release_retention().await,
             Action::Erase(topic) => self.erase(topic).await,
 
@@ -243,6 +244,11 @@ impl Team {
     fn live(&self, resource: &Resource) -> Option<Arc<Value>> {
         let (kind, name) = id_of(self.git.find(resource)?);
         self.harness.get(kind, &name)
+    }
+
+    /// Whether Kubernetes has an object for a resource, even one that Git no longer has.
+    fn has_object_for(&self, resource: &Resource) -> bool {
+        self.harness.all(resource.kind()).iter().any(|live| resource.matches(live))
     }
 
     fn cluster_has(&self, site: Site, condition_type: &str) -> bool {

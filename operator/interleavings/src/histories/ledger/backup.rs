@@ -160,6 +160,10 @@ impl Ledger {
         self.backup.points.iter().flat_map(|point| point.pins.clone()).collect()
     }
 
+    pub fn has_point_after(&self, time: Millis) -> bool {
+        self.backup.points.last().is_some_and(|point| point.time > time)
+    }
+
     pub fn newest_point_before(&self, time: Millis) -> Option<String> {
         self.candidate_points(&Choice::Until(time), time).next().map(|point| point.name.clone())
     }
@@ -252,6 +256,7 @@ impl Ledger {
                 continue;
             };
             self.check_restored_records_are_held(request.time, log, source, &records, topic_view);
+            self.logs[log].has_compacted = self.logs[source].has_compacted;
             self.handovers.insert(topic, Handover { records, ..Handover::default() });
             let exact_restore = matches!(request.choice, Choice::Exact(_)).then(|| name.clone());
             restored.push(Restored { log, source, exact_restore });
@@ -293,6 +298,7 @@ impl Ledger {
             let inherited = self.logs[source].circumstances.clone();
             let log = self.begin_log(view.began, &topic, topic_view);
             self.logs[log].circumstances = inherited;
+            self.logs[log].has_compacted = self.logs[source].has_compacted;
             self.note_for(log, Circumstance::ClusterRestored);
             // The manual warns that the manifests in Git apply to a rebuilt cluster. A drill has none.
             if site == Site::Drill {

@@ -57,7 +57,7 @@ pub(super) struct Statements {
 }
 
 /// What was allowed at any time of a period.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Allowance {
     /// The shortest retention; `None` if no record may expire.
     pub retention: Option<Millis>,
@@ -99,8 +99,13 @@ impl Statements {
 
     /// Guards the configs that a restore or a link has given to a topic.
     pub fn guard_inherited(&mut self, keys: impl Iterator<Item = Key>) {
-        if !self.is_announced {
-            self.guarded.extend(keys);
+        if self.is_announced {
+            return;
+        }
+        for key in keys {
+            self.guarded.insert(key);
+            // The manifest was silent before the topic had this config.
+            self.settings.remove(&(key, Setting::Default));
         }
     }
 
@@ -136,10 +141,6 @@ impl Ledger {
     /// A plan announces this loss, or an administrator requests it.
     pub fn waive(&mut self, now: Millis, topic: &TopicAt, waiver: Waiver) {
         self.statements_of(topic).waivers.insert(waiver, now);
-
-        if let (Waiver::Untiering, Some(&log)) = (waiver, self.live.get(topic)) {
-            self.logs[log].circumstances.insert(Circumstance::Untiered);
-        }
     }
 
     /// Renews the statements that an applied manifest makes.
@@ -210,10 +211,14 @@ impl Ledger {
         let deletes = values(Key::CleanupPolicy).any(|policy| policy.contains("delete"));
         let limits = values(Key::Retention).filter_map(|value| value.parse().ok()).filter(|ms| *ms >= 0);
         let waivers = statements.waivers.iter().filter(|(_, until)| **until + EFFECT_LAG_MAX >= since);
+        let was_tiered = statements.settings.contains_key(&(Key::Tiering, Setting::Value("true".to_owned())));
         Allowance {
             retention: if deletes { limits.min() } else { None },
             compacts: values(Key::CleanupPolicy).any(|policy| policy.contains("compact")),
-            waivers: waivers.map(|(waiver, _)| *waiver).collect(),
+            waivers: waivers
+                .map(|(waiver, _)| *waiver)
+                .filter(|it| was_tiered || *it != Waiver::Untiering)
+                .collect(),
         }
     }
 

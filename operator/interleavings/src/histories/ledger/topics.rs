@@ -28,6 +28,8 @@ impl Ledger {
     /// A cluster's volumes are gone. Only its backup or its standby can owe its records now.
     pub fn lose_cluster(&mut self, now: Millis, site: Site) {
         for log in self.live_logs(site) {
+            // The backup covers a deletion by the point before it, which the operator has not waited for yet.
+            self.logs[log].covered_at = None;
             self.end_log(now, log);
         }
         self.backup.cancel_cluster_request(site);
@@ -106,6 +108,7 @@ impl Ledger {
             self.receive(cluster.began, id, handover);
         }
         self.accept_configs(cluster.ended, id, view);
+        self.logs[id].has_compacted |= self.allowance(&self.logs[id].topic, self.logs[id].viewed_at).compacts;
         self.check_no_record_is_invented(cluster.ended, id, view);
         for place in &view.records {
             let entry = self.logs[id].entries.entry(*place).or_insert(Entry::owed_since(cluster.ended));
@@ -123,9 +126,7 @@ impl Ledger {
             self.check_group(id, view);
         }
 
-        let compacts = self.allowance(&self.logs[id].topic, self.logs[id].viewed_at).compacts;
         let log = &mut self.logs[id];
-        log.has_compacted |= compacts;
         log.viewed_at = cluster.began;
         log.protected_since = view.is_protected.then(|| log.protected_since.unwrap_or(cluster.ended));
         log.last_view = TopicView { records: Default::default(), ..view.clone() };
@@ -171,11 +172,12 @@ impl Ledger {
         }
 
         let stated = self.allowance(&log.topic, log.viewed_at);
-        let mut despite_hold = self.allowance(&log.topic, log.viewed_at);
+        let is_untiered = stated.waivers.contains(&Waiver::Untiering);
+        let mut despite_hold = stated.clone();
         if log.last_view.is_held && view.is_held {
             despite_hold.retention = None;
         }
-        let mut despite_policy = self.allowance(&log.topic, log.viewed_at);
+        let mut despite_policy = stated.clone();
         if let Some(since) = log.protected_since.filter(|_| view.is_protected) {
             despite_policy.waivers.retain(|waiver| self.waived_at(&log.topic, *waiver) < Some(since));
         }
@@ -192,6 +194,9 @@ impl Ledger {
         });
 
         self.count("losses judged", missing.len());
+        if is_untiered {
+            self.note_for(id, Circumstance::Untiered);
+        }
         // A topic that has lost records usually goes on losing them for the same cause.
         if let Some((symptom, lost, why)) = broken.filter(|_| !self.logs[id].has_lost) {
             self.logs[id].has_lost = true;
@@ -219,8 +224,13 @@ impl Ledger {
         let is_behind_group =
             |place: &&Place| view.partitions[place.partition].committed > Some(place.offset);
         let behind = Vec::from_iter(view.records.iter().filter(is_behind_group).copied());
-        let skipped =
-            Vec::from_iter(behind.iter().filter(|it| !self.records.passed.contains(&it.record)).copied());
+
+        // A restore can bring back records that had been compacted away when the group passed them.
+        let may_be_compacted =
+            |place| self.logs[log].has_compacted && self.logs[log].is_superseded(&self.records, place);
+        let is_skipped =
+            |place: &&Place| !self.records.passed.contains(&place.record) && !may_be_compacted(**place);
+        let skipped = Vec::from_iter(behind.iter().filter(is_skipped).copied());
         self.count("records behind the group", behind.len());
 
         if !skipped.is_empty() {

@@ -40,7 +40,9 @@ impl Team {
             Pick::Ago(age) => {
                 let time = (self.now() - age) / SECOND * SECOND;
                 let earlier = self.ledger().newest_point_before(time)?;
-                kept.contains(&earlier).then_some(Choice::Until(time))
+                // A point before the time and one after it must exist.
+                (kept.contains(&earlier) && self.ledger().has_point_after(time))
+                    .then_some(Choice::Until(time))
             }
         }
     }
@@ -141,8 +143,10 @@ impl Team {
         let choice = self.choose(pick)?;
         let topic = TopicAt::new(Site::Main, name);
         let resource = Resource::Topic(topic.clone());
-        let has_resource = self.harness.all(resource.kind()).iter().any(|live| resource.matches(live));
-        if has_resource || self.ledger().exists(&topic) || self.ledger().home(name) != Site::Main {
+        if self.has_object_for(&resource)
+            || self.ledger().exists(&topic)
+            || self.ledger().home(name) != Site::Main
+        {
             return None;
         }
 
@@ -162,6 +166,21 @@ impl Team {
         self.sleep(RETENTION_CHECK_TIME).await;
         self.audit().await;
         Some(())
+    }
+
+    /// Follows "Point-in-time recovery" in that page to its end, where the topic gets its name back.
+    pub(super) async fn roll_back(&mut self, name: &str, pick: Pick) -> Option<()> {
+        let topic = TopicAt::new(Site::Main, name);
+        let resource = Resource::Topic(topic.clone());
+        self.backup_client().filter(|_| self.ledger().home(name) == Site::Main)?;
+        self.restore_request(name, &topic, &self.choose(pick)?)?;
+
+        let may_delete = self.git.patched(&resource, &json!({"spec": {"deletionPolicy": "Delete"}}))?;
+        self.commit(may_delete).await;
+        self.commit(self.git.without(&resource)).await?;
+        self.wait_until(POINT_TIME_MAX, |team| !team.has_object_for(&resource)).await;
+        self.audit().await;
+        self.restore_in_git(name, pick, /* restores_group */ true).await
     }
 
     /// `None` unless a kept point has a topic of this name.
@@ -208,7 +227,8 @@ impl Team {
 
     fn judge_refusal(&self, request: &TopicRestore, reason: &str, message: &str) {
         self.say(format!("# It is refused with {reason}: {message}"));
-        if !EXPECTED_REFUSALS.contains(&reason) {
+        // The ledger does not know when the group first committed.
+        if !EXPECTED_REFUSALS.contains(&reason) && !message.contains("has no offsets of group") {
             let message =
                 format!("the restore of topic {} is refused with {reason}: {message}", request.source);
             self.ledger().report(Symptom::RestoreFails, message);

@@ -315,8 +315,9 @@ impl Team {
             if self.is_down(*site) || self.is_rebuilding {
                 return None;
             }
-            self.ledger().note(Circumstance::ClusterRecreated);
             if *site == Site::Main {
+                self.ledger().note(Circumstance::ClusterRecreated);
+                self.ledger().note(Circumstance::NewOwner);
                 self.has_current_backup = false;
                 self.backup_began = self.now();
             }

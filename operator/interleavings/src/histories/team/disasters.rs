@@ -166,6 +166,7 @@ impl Team {
         );
         self.ledger().request_cluster_restore(self.now(), Site::Main, choice);
         self.ledger().note(Circumstance::Rebuilt);
+        self.ledger().note(Circumstance::NewOwner);
         self.lost.remove(&Site::Main);
         self.is_rebuilding = true;
         self.backup_began = self.now();

@@ -95,6 +95,7 @@ impl Team {
         self.is_bucket_taken = true;
         self.has_current_backup = false;
         self.ledger().note(Circumstance::TakenOver);
+        self.ledger().note(Circumstance::NewOwner);
         self.ledger().cancel_erasure();
         self.count("takeovers");
     }

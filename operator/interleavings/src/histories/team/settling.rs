@@ -3,11 +3,12 @@
 
 use std::sync::Arc;
 
+use client::ConfigResource;
 use serde_json::{Value, json};
 
 use super::{Team, is_true};
 use crate::call::{CLUSTER, LINK, TOPIC, USER, Verb};
-use crate::histories::finding::Symptom;
+use crate::histories::finding::{Circumstance, Symptom};
 use crate::histories::ledger::{Choice, Key, Millis, SECOND, STATUS_LAG_MAX};
 use crate::histories::manifests::{self, Resource, patched};
 use crate::histories::repository::id_of;
@@ -18,6 +19,7 @@ use crate::object::{condition, fields, is_terminating, list, name, readiness, te
 
 /// How long a resource may stay unsettled without asking for anything.
 const SETTLE_TIME_MAX: Millis = 240 * SECOND;
+const RECONCILIATION_INTERVAL: Millis = 70 * SECOND;
 const AUDIT_INTERVAL: Millis = 20 * SECOND;
 /// How many remedies a history may need. Each of several resources may ask for its own.
 const REMEDY_COUNT_MAX: usize = 8;
@@ -44,13 +46,17 @@ impl Team {
         self.sleep(self.faults_end - self.now()).await;
         self.delete_drill().await;
         self.recover(Pick::Latest, /* cleans_up */ true).await;
+        let reconciled_at = self.now() + RECONCILIATION_INTERVAL;
         self.await_settled().await?;
 
         self.say("# Stop the clients.");
         self.applications.stop().await;
+        self.audit().await;
         self.write_to_ready_topics().await;
         self.restore_from_working_backup().await?;
 
+        // Some effects of the last step come only with the next periodic reconciliation.
+        self.sleep(reconciled_at - self.now()).await;
         let deadline = self.now() + ERASURE_TIME + STATUS_LAG_MAX;
         self.audit().await;
         while self.ledger().is_undecided() && self.now() < deadline && !self.has_ended() {
@@ -68,6 +74,7 @@ impl Team {
 
         while !self.has_ended() {
             if self.wait_until(AUDIT_INTERVAL, |team| team.unsettled().is_empty()).await {
+                self.is_rebuilding = false;
                 return Some(());
             }
             self.audit().await;
@@ -78,11 +85,28 @@ impl Team {
                 remedy_count += 1;
                 waits_since = self.now();
             } else if self.now() > waits_since + SETTLE_TIME_MAX {
+                self.note_inherited_policy().await;
                 let message = self.describe_unsettled();
                 self.ledger().report(Symptom::Unsettled, message);
             }
         }
         None
+    }
+
+    /// No status shows a policy that only the brokers have.
+    async fn note_inherited_policy(&self) -> Option<()> {
+        self.git
+            .find(&Resource::Cluster(Site::Main))
+            .filter(|main| main["spec"]["topicPolicies"].is_null())?;
+
+        let client = self.client(Site::Main)?;
+        let described = client
+            .describe_configs(&[ConfigResource::broker(None)], None, /* with_documentation */ false)
+            .await;
+        let mut defaults = described.into_iter().flat_map(|(_, entries)| entries.unwrap_or_default());
+        defaults.find(|entry| entry.name == "ottla.topic.policies" && entry.value.is_some())?;
+        self.ledger().note(Circumstance::InheritedPolicy);
+        Some(())
     }
 
     /// The resources that are being deleted, or whose status does not say that they match Git.
@@ -113,8 +137,13 @@ impl Team {
             let failing = condition(resource, if is_ready { "BackupReady" } else { "Ready" });
             let state = if is_terminating(resource) { " (terminating)" } else { "" };
             let (kind, name) = id_of(resource);
-            let recopy =
-                resource["status"].get("recopy").map(|it| format!(", and offers {it}")).unwrap_or_default();
+            let recopy = match resource["status"].get("recopy") {
+                Some(recopy) => format!(", and offers {recopy}"),
+                None if messages(resource).contains("approve a new copy") => {
+                    ", but offers no approval".to_owned()
+                }
+                None => String::new(),
+            };
             format!(
                 "{} {name}{state} reports {}: {}{recopy}",
                 kind.name,
@@ -192,6 +221,10 @@ impl Team {
             TOPIC if messages.contains("set remote.storage.enable: true") => {
                 let alternatives = [json!({Key::Tiering.name(): true}), manifests::untiering()];
                 Some(Remedy::Commit(alternatives.map(|config| json!({"config": config})).into()))
+            }
+            // The partitions are withdrawn from the former source's manifest.
+            TOPIC if messages.contains("add partitions on the cluster that accepts its writes") => {
+                Some(Remedy::Commit(vec![json!({"partitions": null})]))
             }
             _ if messages.contains("adopt") => {
                 Some(Remedy::Commit(vec![json!({"adopt": true, "restore": null})]))
@@ -273,32 +306,33 @@ impl Team {
         self.commit(self.git.patched(&resource, &json!({"spec": {"deletionPolicy": "Retain"}}))?).await;
         self.commit(self.git.without(&resource)).await?;
 
-        let is_gone = |team: &Self| !team.harness.all(TOPIC).iter().any(|live| resource.matches(live));
-        self.wait_until(30 * SECOND, is_gone).await.then_some(())
+        self.wait_until(30 * SECOND, |team| !team.has_object_for(&resource)).await.then_some(())
     }
 
     /// Rule 5: a topic that is `Ready` accepts a record where its clients are.
     async fn write_to_ready_topics(&self) {
-        for resource in self.harness.all(TOPIC).iter().filter(|resource| is_true(resource, "Ready")) {
-            let topic = manifests::topic_of(resource);
-            let Some(client) =
-                self.client(topic.site).filter(|_| self.ledger().home(&topic.name) == topic.site)
-            else {
-                continue;
-            };
+        for name in TOPICS {
+            let topic = TopicAt::new(self.ledger().home(name), name);
+            let deadline = self.now() + STATUS_LAG_MAX;
 
-            if self.applications.write(&client, &topic, 0).await.is_none() {
-                let message =
-                    format!("{topic} is Ready, but a write fails: {:?}", client.last_retried_error());
-                self.ledger().report(Symptom::ReadyTopicUnusable, message);
+            while self.live(&Resource::Topic(topic.clone())).is_some_and(|live| is_true(&live, "Ready")) {
+                let client = self.client(topic.site).expect("a cluster that is Ready");
+                if self.applications.write(&client, &topic).await.is_some() {
+                    break;
+                }
+                if self.now() >= deadline {
+                    let message =
+                        format!("{topic} is Ready, but writes fail: {:?}", client.last_retried_error());
+                    return self.ledger().report(Symptom::ReadyTopicUnusable, message);
+                }
+                self.sleep(5 * SECOND).await;
             }
         }
     }
 
     /// Rule 5: a backup that is ready writes a point, and that point and the pinned ones can be restored.
     async fn restore_from_working_backup(&mut self) -> Option<()> {
-        let client = self.client(Site::Main)?;
-        self.audit().await;
+        let client = self.client(Site::Main).expect("a cluster that has settled");
         if self.create_point(&client).await.is_none() {
             let message = "main is Ready and BackupReady, but a requested point is not written, or not whole";
             self.ledger().report(Symptom::ReadyWithoutBackup, message.to_owned());
