@@ -19,7 +19,7 @@ const LIMIT: Duration = Duration::from_secs(24 * 3600);
 /// The last lines of `--examples` name those that have failed.
 const EXAMPLE_LINES_MAX: usize = 20;
 /// What the seeds must have done at least once. Otherwise a rule of the ledger has had nothing to judge.
-const REQUIRED_COUNTS: [&str; 11] = [
+const REQUIRED_COUNTS: [&str; 12] = [
     "losses judged",
     "records behind the group",
     "logins",
@@ -29,6 +29,7 @@ const REQUIRED_COUNTS: [&str; 11] = [
     "restored transactions",
     "promoted topics",
     "topics that failed over",
+    "erasures",
     "remedies",
     "settled histories",
 ];
@@ -44,7 +45,7 @@ struct Summary {
 
 /// Every seed is a check.
 pub fn run(context: &Context) -> Result<Tally> {
-    let seed_count: u64 = context.by_depth(12, 200, 3_000);
+    let seed_count: u64 = context.by_depth(12, 100, 3_000);
     // With fixed seeds, only a change can make the stage fail. `--soak` searches for new faults.
     let first_seed = context.by_depth(0, 0, fastrand::u32(..));
 

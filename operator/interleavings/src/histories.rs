@@ -156,7 +156,7 @@ fn describe_failure(arguments: &Arguments, seed: u64, outcome: &Outcome, finding
     let steps = Vec::from_iter(outcome.steps.iter().map(usize::to_string)).join(",");
     let fail_on = arguments.fail_on.as_ref().map(|cause| format!(" --fail-on {cause}")).unwrap_or_default();
     format!(
-        "seed {seed} FAILED: {}\n{}\n\nrepeat it: ottla-interleavings histories --seeds 1 --first-seed {seed} \
+        "seed {seed} FAILED: {}\n{}\n\nrepeat it: cargo run --bin ottla-interleavings -- histories --seeds 1 --first-seed {seed} \
          --no-shrink{fail_on} --log info --steps {steps}\n",
         arguments.failure_in(outcome).unwrap_or(finding),
         outcome.transcript.join("\n"),

@@ -71,9 +71,9 @@ pub enum Circumstance {
     Rebuilt,
     /// The main cluster's resource was created again on its volumes.
     ClusterRecreated,
-    /// A drill has taken the bucket over while its owner was running.
-    TakenOver,
-    /// The bucket has got another owner, in any of those three ways.
+    /// A drill has taken the bucket over, and the main cluster has taken it back.
+    TakenBack,
+    /// The bucket has got another owner, by a rebuild, a recreation or a takeover.
     NewOwner,
     /// The main cluster has topic policies from its backup that Git does not have.
     InheritedPolicy,

@@ -16,10 +16,12 @@
 //! Invariant: this module and those in its folder import nothing of the product, so they share no decision with it.
 
 mod access;
-mod backup;
+mod erasure;
 mod handover;
 mod log;
+mod points;
 mod records;
+mod restores;
 mod statements;
 #[cfg(test)]
 mod tests;
@@ -27,9 +29,11 @@ mod topics;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 pub use access::{AccessView, DeclaredUser, Login};
-pub use backup::{Choice, ListedPoint, PointView};
+pub use handover::FailoverPromise;
+pub use points::{Choice, ListedPoint, PointView};
 pub use records::{GROUP, Outcome, RecordId, TransactionId};
 pub use statements::{Key, Setting, TopicManifest, Waiver};
 pub use view::{ClusterView, PartitionView, Place, TopicView};
@@ -37,10 +41,12 @@ pub use view::{ClusterView, PartitionView, Place, TopicView};
 use super::finding::{Circumstance, Finding, Symptom};
 use super::site::{Site, TopicAt};
 use access::Access;
-use backup::Backup;
+use erasure::Erasure;
 use handover::Handover;
 use log::Log;
+use points::Backup;
 use records::Records;
+use restores::Request;
 use statements::Statements;
 
 /// A time on the true wall clock, or a duration, in milliseconds.
@@ -71,13 +77,18 @@ pub struct Ledger {
     /// The target of the link that is copying.
     link_target: Option<Site>,
     backup: Backup,
+    /// The last restore that was requested for each topic name.
+    topic_restores: BTreeMap<TopicAt, Request>,
+    /// The clusters that are being restored, and have not been viewed yet.
+    cluster_restores: BTreeMap<Site, Request>,
+    erasure: Option<Erasure>,
     access: Access,
     /// The most that a broker's clock has been ahead.
     clock_ahead_max: Millis,
     /// What has happened to the whole history.
     circumstances: BTreeSet<Circumstance>,
-    /// Since when each doubt has lasted, by its subject.
-    doubts: BTreeMap<(Symptom, String), Millis>,
+    /// When each doubt began and when it was last renewed, by its subject.
+    doubts: BTreeMap<(Symptom, String), Range<Millis>>,
     findings: Vec<Finding>,
     /// How often each check had something to check.
     checks: BTreeMap<&'static str, u64>,
@@ -110,7 +121,9 @@ impl Ledger {
             return;
         };
 
-        let since = *self.doubts.entry(key.clone()).or_insert(now);
+        let period = self.doubts.entry(key.clone()).or_insert(now..now);
+        period.end = now;
+        let since = period.start;
         if now - since >= STATUS_LAG_MAX {
             self.doubts.remove(&key);
             self.report(symptom, format!("for {} s, {message}", (now - since) / SECOND));
@@ -119,16 +132,16 @@ impl Ledger {
 
     /// Whether a later view could turn a doubt, an unfinished erasure or an unstated config into a finding.
     pub fn is_undecided(&self) -> bool {
-        self.has_doubts() || self.backup.is_erasing() || self.has_unstated_config()
+        self.has_doubts() || self.erasure.is_some() || self.has_unstated_config()
     }
 
     pub fn has_doubts(&self) -> bool {
         !self.doubts.is_empty()
     }
 
-    /// Forgets all doubts, because a fault or a disaster explains them.
-    pub fn restart_doubts(&mut self) {
-        self.doubts.clear();
+    /// Ends the doubts that were last renewed before this time. Nobody knows whether their contradictions have lasted.
+    pub fn end_doubts_before(&mut self, time: Millis) {
+        self.doubts.retain(|_, period| period.end >= time);
     }
 
     /// A broker's clock is ahead. As in Kafka, its retention then deletes records sooner.

@@ -88,6 +88,7 @@ fn add_restores(recovery: &Recovery, view: &mut ClusterView) {
     let held =
         warning.split_once("retention is held for ").and_then(|(_, rest)| rest.split_once(", because"));
     let held = Vec::from_iter(held.into_iter().flat_map(|(names, _)| names.split(", ")));
+    assert!(holding.is_none() || !held.is_empty(), "the warning names no held topic: {warning}");
 
     for (name, topic) in &mut view.topics {
         let restore = recovery.topic_restores.iter().find(|restore| restore.topic_id.to_string() == topic.id);

@@ -14,6 +14,15 @@ pub(super) struct Handover {
     pub circumstances: BTreeSet<Circumstance>,
 }
 
+/// What a link's resource said before its failover.
+#[derive(Clone, Copy, Default)]
+pub struct FailoverPromise {
+    /// Everything that was committed before this time is copied.
+    pub copied_until: Option<Millis>,
+    /// Whether the link may delete records on its target, to copy them again.
+    pub has_approval: bool,
+}
+
 impl Ledger {
     /// A link begins to copy to this cluster, and so makes copies of the topics whose clients are on the other one.
     pub fn begin_link(&mut self, target: Site) {
@@ -59,22 +68,32 @@ impl Ledger {
         self.switch(source, target, records);
     }
 
-    /// Ottla says that a topic has failed over. Its status had said that everything before `copied_until` is copied.
-    pub fn fail_over(&mut self, now: Millis, source: Site, target: &TopicAt, copied_until: Option<Millis>) {
-        let mut records = self.source_records(now, source, target, copied_until.unwrap_or(Millis::MIN));
+    /// Ottla says that a topic has failed over.
+    pub fn fail_over(&mut self, now: Millis, source: Site, target: &TopicAt, promise: FailoverPromise) {
+        let mut records =
+            self.source_records(now, source, target, promise.copied_until.unwrap_or(Millis::MIN));
         self.count("topics that failed over", 1);
 
-        // The lag says nothing about the start of a copy.
-        if let Some(&log) = self.live.get(target) {
-            records.retain(|place| !self.logs[log].last_view.starts_after(*place));
+        if let Some(copy) = self.live.get(target).map(|log| &self.logs[*log]) {
+            // The lag says nothing about the start of a copy.
+            records.retain(|place| !copy.last_view.starts_after(*place));
+
+            // Whatever the lag, the copy keeps what it has shown, unless its source may have deleted that.
+            if !promise.has_approval {
+                let kept = self.source_records(now, source, target, Millis::MAX);
+                records.extend(copy.owed(&self.records, now).filter(|place| kept.contains(place)));
+            }
         }
         self.switch(source, target, records);
     }
 
-    /// The records that the source had for certain, and that were committed before a time.
+    /// The records that the source had for certain, even if it is lost, and that were committed before a time.
     fn source_records(&self, now: Millis, source: Site, target: &TopicAt, before: Millis) -> BTreeSet<Place> {
         let topic = TopicAt::new(source, &target.name);
-        let Some(&log) = self.live.get(&topic) else { return BTreeSet::new() };
+        let Some(log) = self.logs.iter().rposition(|log| log.topic == topic) else { return BTreeSet::new() };
+        if !self.exists(&topic) && !self.logs[log].is_lost {
+            return BTreeSet::new();
+        }
 
         let certain = self.certain_records(now, log);
         self.logs[log].owed(&self.records, before).filter(|place| certain.contains(place)).collect()

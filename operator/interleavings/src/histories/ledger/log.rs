@@ -23,7 +23,7 @@ pub(super) struct Log {
     /// Whether compaction was ever stated for it.
     pub has_compacted: bool,
     /// Whether a loss of its records has been reported.
-    pub has_lost: bool,
+    pub has_reported_loss: bool,
     /// When it was first seen.
     pub found_at: Millis,
     pub viewed_at: Millis,
@@ -33,6 +33,8 @@ pub(super) struct Log {
     pub protected_since: Option<Millis>,
     /// Set once the topic or its cluster is gone: the records that it had for certain until then.
     pub final_records: Option<BTreeSet<Place>>,
+    /// Whether it has ended with its cluster, and not by a deletion.
+    pub is_lost: bool,
     /// When a plan said that the backup covers its deletion.
     pub covered_at: Option<Millis>,
     pub circumstances: BTreeSet<Circumstance>,
@@ -62,13 +64,14 @@ impl Log {
             entries: BTreeMap::new(),
             accepted: BTreeMap::new(),
             is_copy: false,
-            has_lost: false,
+            has_reported_loss: false,
             has_compacted: false,
             found_at: now,
             viewed_at: now,
             last_view: TopicView::default(),
             protected_since: None,
             final_records: None,
+            is_lost: false,
             covered_at: None,
             circumstances: BTreeSet::new(),
         }

@@ -296,16 +296,51 @@ fn a_promotion_hands_over_every_record_and_a_failover_those_that_were_called_cop
         if is_promotion {
             story.ledger.promote(story.now, Site::Main, &at(Site::Standby));
         } else {
-            story.ledger.fail_over(
-                story.now,
-                Site::Main,
-                &at(Site::Standby),
-                is_called_copied.then_some(story.now),
-            );
+            let promise =
+                FailoverPromise { copied_until: is_called_copied.then_some(story.now), has_approval: false };
+            story.ledger.fail_over(story.now, Site::Main, &at(Site::Standby), promise);
         }
         story.topic = copy;
         assert_eq!(story.view(Site::Standby), Vec::from_iter(is_lost.then_some(Symptom::RecordsLost)));
     }
+}
+
+#[test]
+fn after_a_failover_the_copy_keeps_what_it_has_shown_although_its_source_is_lost() {
+    let mut story = Story::new();
+    story.ledger.begin_link(Site::Standby);
+    story.write();
+    assert_eq!(story.view(Site::Standby), []);
+    story.ledger.lose_cluster(story.now, Site::Main);
+
+    story.ledger.fail_over(story.now, Site::Main, &at(Site::Standby), FailoverPromise::default());
+    story.delete_records();
+    assert_eq!(story.view(Site::Standby), [Symptom::RecordsLost]);
+}
+
+#[test]
+fn a_deleted_point_must_leave_the_listing() {
+    let mut story = Story::new();
+    story.write_point();
+    story.ledger.confirm_deletion(story.now, &["point".to_owned()]);
+
+    let listed = [ListedPoint { name: "point".to_owned(), corruption: None }];
+    story.ledger.judge_listing(story.now + MINUTE, &listed);
+    assert_eq!(story.symptoms(), [Symptom::ErasedRecordsRemain]);
+}
+
+#[test]
+fn a_doubt_that_an_audit_does_not_renew_starts_again() {
+    let mut ledger = Ledger::default();
+    let doubt =
+        |ledger: &mut Ledger, now| ledger.doubt(now, Symptom::NotRevoked, "alice", Some(String::new()));
+
+    doubt(&mut ledger, 0);
+    ledger.end_doubts_before(SECOND);
+    doubt(&mut ledger, STATUS_LAG_MAX);
+    assert!(ledger.take_findings().is_empty());
+    doubt(&mut ledger, 2 * STATUS_LAG_MAX);
+    assert_eq!(ledger.take_findings().len(), 1);
 }
 
 #[test]
@@ -367,23 +402,14 @@ fn a_removed_password_must_stop_working_for_good() {
 
 #[test]
 fn the_ledger_imports_nothing_of_the_product() {
-    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src/histories");
-    let files = std::fs::read_dir(folder.join("ledger")).unwrap().map(|entry| entry.unwrap().path());
+    let ledger = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src/histories/ledger");
+    let files = std::fs::read_dir(&ledger).unwrap().map(|entry| entry.unwrap().path());
 
-    for file in files.chain([folder.join("ledger.rs")]) {
-        for line in std::fs::read_to_string(&file).unwrap().lines().filter(|line| line.starts_with("use ")) {
-            let own = [
-                "std",
-                "super",
-                "crate::histories",
-                "access",
-                "backup",
-                "handover",
-                "log",
-                "records::Records",
-                "statements",
-            ];
-            assert!(own.iter().any(|root| line[4..].starts_with(root)), "{}: {line}", file.display());
+    for file in files.chain([ledger.with_extension("rs")]) {
+        for path in std::fs::read_to_string(&file).unwrap().lines().filter_map(|it| it.strip_prefix("use ")) {
+            let (root, _) = path.split_once("::").unwrap();
+            let is_own_module = ledger.join(root).with_extension("rs").exists();
+            assert!(is_own_module || ["std", "super", "crate"].contains(&root), "{}: {path}", file.display());
         }
     }
 }

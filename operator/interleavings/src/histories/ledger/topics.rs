@@ -30,9 +30,10 @@ impl Ledger {
         for log in self.live_logs(site) {
             // The backup covers a deletion by the point before it, which the operator has not waited for yet.
             self.logs[log].covered_at = None;
+            self.logs[log].is_lost = true;
             self.end_log(now, log);
         }
-        self.backup.cancel_cluster_request(site);
+        self.cluster_restores.remove(&site);
         self.handovers.retain(|topic, _| topic.site != site);
         if site == Site::Main {
             self.cancel_erasure();
@@ -48,7 +49,7 @@ impl Ledger {
     /// Whether a topic has a config that nobody stated, and has not lost a record by it yet.
     pub(super) fn has_unstated_config(&self) -> bool {
         let is_undecided =
-            |log: &Log| log.circumstances.contains(&Circumstance::ConfigReset) && !log.has_lost;
+            |log: &Log| log.circumstances.contains(&Circumstance::ConfigReset) && !log.has_reported_loss;
         self.live.values().any(|log| is_undecided(&self.logs[*log]))
     }
 
@@ -198,8 +199,8 @@ impl Ledger {
             self.note_for(id, Circumstance::Untiered);
         }
         // A topic that has lost records usually goes on losing them for the same cause.
-        if let Some((symptom, lost, why)) = broken.filter(|_| !self.logs[id].has_lost) {
-            self.logs[id].has_lost = true;
+        if let Some((symptom, lost, why)) = broken.filter(|_| !self.logs[id].has_reported_loss) {
+            self.logs[id].has_reported_loss = true;
             let configs =
                 BTreeMap::from_iter(view.own_configs.iter().map(|(key, value)| (key.name(), value)));
             let offsets =

@@ -24,8 +24,10 @@ impl Team {
         self.sync().await;
         self.read_manifests();
         self.is_rebuilding &= !self.cluster_has(Site::Main, "Ready");
+        let began = self.now();
         if self.has_faults() {
-            self.ledger().restart_doubts();
+            // A fault explains any contradiction so far.
+            self.ledger().end_doubts_before(began);
             self.ledger().postpone_erasure(self.now() + ERASURE_TIME);
         }
 
@@ -36,6 +38,7 @@ impl Team {
         }
         self.audit_access().await;
         self.audit_bucket();
+        self.ledger().end_doubts_before(began);
 
         self.count("audits");
         self.collect_findings();

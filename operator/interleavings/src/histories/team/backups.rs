@@ -220,6 +220,14 @@ impl Team {
         }
         if let Some(partition) = partitions.iter().find(|partition| !partition.shortfall.is_empty()) {
             self.say(format!("# A partition is Incomplete: {}", partition.shortfall));
+            // The team names only points that Ottla has called Complete.
+            if let Some(point) =
+                request.point.as_ref().filter(|_| partition.shortfall.contains("unavailable"))
+            {
+                let message =
+                    format!("point {point} was Complete, and now lacks records of {}", request.source);
+                self.ledger().report(Symptom::RestoreFails, message);
+            }
             return None;
         }
         Some(())
@@ -269,7 +277,8 @@ impl Team {
         let point = self.create_point(client).await?;
         self.say_ottla(Site::Main, &format!("backups delete --before {before} --execute"));
         self.ledger().delete_points_before(&point);
-        self.note_response(client.delete_recovery_points(&before).await)?;
+        let deleted = self.note_response(client.delete_recovery_points(&before).await)?;
+        self.ledger().confirm_deletion(self.now(), &deleted);
 
         self.ledger().erase(topic, self.now() + ERASURE_TIME);
         Some(())

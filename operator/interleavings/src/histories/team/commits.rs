@@ -4,6 +4,7 @@ use review::{Backup, Class, Plan, Reason};
 use serde_json::{Value, json};
 
 use super::Team;
+use crate::api_server::NAMESPACE;
 use crate::call::{CLUSTER, LINK, POD, SECRET, TOPIC, USER, Verb};
 use crate::histories::finding::{Circumstance, Symptom};
 use crate::histories::ledger::{Key, SECOND, Waiver};
@@ -37,6 +38,7 @@ impl Team {
         if setup.backfills {
             self.say("# A new topic first gets records with timestamps of up to 30 minutes ago.");
         }
+        self.say(format!("kubectl create namespace {NAMESPACE}\nkubectl config set-context --current --namespace {NAMESPACE}"));
         self.create_bucket_secret();
         let refusals = Repository::default().plan(&first);
         self.commit(first).await.unwrap_or_else(|| panic!("the first commit is refused: {refusals:?}"));

@@ -94,7 +94,6 @@ impl Team {
     fn note_takeover(&mut self) {
         self.is_bucket_taken = true;
         self.has_current_backup = false;
-        self.ledger().note(Circumstance::TakenOver);
         self.ledger().note(Circumstance::NewOwner);
         self.ledger().cancel_erasure();
         self.count("takeovers");

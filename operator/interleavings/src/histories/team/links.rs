@@ -4,10 +4,11 @@ use admin::link::Promotion;
 use api::mirror_worker::TopicState;
 use serde_json::json;
 
+use super::settling::APPROVAL;
 use super::{Team, is_true};
 use crate::api_server::NAMESPACE;
 use crate::histories::finding::Symptom;
-use crate::histories::ledger::{Key, Millis, SECOND};
+use crate::histories::ledger::{FailoverPromise, Key, Millis, SECOND};
 use crate::histories::manifests::{self, Resource};
 use crate::histories::site::{Site, TopicAt};
 use crate::object::{readiness, text};
@@ -23,8 +24,7 @@ pub(super) struct Link {
     name: String,
     source: Site,
     target: Site,
-    /// Before a failover, its status said that all records before this time are copied.
-    copied_until: Option<Millis>,
+    promise: FailoverPromise,
 }
 
 impl Link {
@@ -61,7 +61,7 @@ impl Team {
         self.commit(next).await?;
         self.name_count += 1;
         self.ledger().begin_link(target);
-        self.link = Some(Link { name, source, target, copied_until: None });
+        self.link = Some(Link { name, source, target, promise: FailoverPromise::default() });
         self.count("links");
 
         self.wait_until(30 * SECOND, |team| team.link_has("Ready")).await;
@@ -110,9 +110,10 @@ impl Team {
 
         if is_true(&live, "Ready") && live["status"]["lagRecords"] == 0 {
             let measured_at = manifests::parse_time(text(&live["status"]["lagMeasuredAt"]));
-            link.copied_until =
+            link.promise.copied_until =
                 measured_at.filter(|time| *time <= self.now()).map(|time| time - MEASUREMENT_MARGIN);
         }
+        link.promise.has_approval = live["metadata"]["annotations"][APPROVAL].is_string();
         self.set_link_state(&link, "FailedOver").await?;
         self.link = Some(link);
 
@@ -143,9 +144,7 @@ impl Team {
             }
             match state {
                 TopicState::Promoted => ledger.promote(self.now(), link.source, &topic),
-                TopicState::FailedOver => {
-                    ledger.fail_over(self.now(), link.source, &topic, link.copied_until)
-                }
+                TopicState::FailedOver => ledger.fail_over(self.now(), link.source, &topic, link.promise),
                 _ => continue,
             }
             self.say(format!("# The clients of {name} move to {site}."));

@@ -85,7 +85,7 @@ impl Team {
             operation: Operation::Read,
             permission: Permission::Allow,
         };
-        self.say_ottla(Site::Main, &format!("acls add --principal {user} --operation Read --topic {topic}"));
+        self.say_ottla(Site::Main, &format!("acls add --allow {user} --operation read --topic {topic}"));
         self.ledger().permit(user, topic);
         self.note_response(client.create_acls(&[acl]).await.into_iter().try_for_each(|(_, outcome)| outcome));
         Some(())

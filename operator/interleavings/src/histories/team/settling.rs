@@ -23,7 +23,7 @@ const RECONCILIATION_INTERVAL: Millis = 70 * SECOND;
 const AUDIT_INTERVAL: Millis = 20 * SECOND;
 /// How many remedies a history may need. Each of several resources may ask for its own.
 const REMEDY_COUNT_MAX: usize = 8;
-const APPROVAL: &str = "ottla.dev/approve-recopy";
+pub(super) const APPROVAL: &str = "ottla.dev/approve-recopy";
 
 /// What a status asks for.
 enum Remedy {
@@ -249,6 +249,9 @@ impl Team {
                 let patch = json!({"spec": {"remoteStorage": {"takeoverGeneration": generation}}});
                 self.commit(self.git.patched(&Resource::Cluster(Site::Main), &patch)?).await?;
                 self.backup_began = self.now();
+                if self.is_bucket_taken {
+                    self.ledger().note(Circumstance::TakenBack);
+                }
                 self.wait_until(60 * SECOND, |team| team.cluster_has(Site::Main, "BackupReady")).await;
                 self.is_bucket_taken = false;
                 Some(())
@@ -330,7 +333,8 @@ impl Team {
         }
     }
 
-    /// Rule 5: a backup that is ready writes a point, and that point and the pinned ones can be restored.
+    /// Rule 5: a backup that is ready writes a point, and every topic of the pinned points and of the newest
+    /// ones can be restored. That includes a topic whose deletion the plan has called `Covered`.
     async fn restore_from_working_backup(&mut self) -> Option<()> {
         let client = self.client(Site::Main).expect("a cluster that has settled");
         if self.create_point(&client).await.is_none() {
@@ -343,9 +347,7 @@ impl Team {
         let pins = crate::histories::step::PINS.map(Pick::Pin);
         for pick in pins.into_iter().chain([Pick::Latest]) {
             for name in TOPICS {
-                if matches!(pick, Pick::Pin(_)) || self.ledger().exists(&TopicAt::new(Site::Main, name)) {
-                    self.restore_beside(name, pick, None).await;
-                }
+                self.restore_beside(name, pick, /* retention */ None).await;
                 if self.has_ended() {
                     return None;
                 }

@@ -1,0 +1,69 @@
+//! What an erasure promises: the records leave the bucket in the stated time.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Ledger, Millis, RecordId};
+use crate::histories::finding::Symptom;
+use crate::histories::site::{Site, TopicAt};
+
+pub(super) struct Erasure {
+    records: BTreeSet<RecordId>,
+    deadline: Millis,
+}
+
+impl Ledger {
+    /// The manual's erasure has succeeded for a topic that is empty or deleted. By the deadline, the bucket must lack that
+    /// topic's records and those of every other deleted topic.
+    pub fn erase(&mut self, topic: &TopicAt, deadline: Millis) {
+        let mut records = BTreeSet::new();
+        let mut elsewhere = BTreeSet::new();
+
+        // A restored topic's objects are copies, and can have records that it has never shown.
+        let others = self.live_logs(Site::Main).into_iter().map(|log| &self.logs[log]);
+        let mut kept_ids = BTreeSet::from_iter(others.filter(|log| log.topic != *topic).map(|log| &log.id));
+        for log in self.logs.iter().rev().filter(|log| log.topic.site == Site::Main) {
+            let all = log.entries.keys().map(|place| place.record);
+            if kept_ids.contains(&log.id) {
+                kept_ids.extend(&log.last_view.restored_from);
+                elsewhere.extend(all);
+            } else {
+                records.extend(all);
+            }
+        }
+
+        records.retain(|record| !elsewhere.contains(record));
+        self.count("erased records", records.len());
+        self.erasure = Some(Erasure { records, deadline });
+    }
+
+    /// The cluster that was to delete the erased records has lost its bucket.
+    pub fn cancel_erasure(&mut self) {
+        self.erasure = None;
+    }
+
+    /// Gives an erasure more time, because a fault has interrupted it.
+    pub fn postpone_erasure(&mut self, deadline: Millis) {
+        if let Some(erasure) = &mut self.erasure {
+            erasure.deadline = erasure.deadline.max(deadline);
+        }
+    }
+
+    /// Rule 6: erased records have left the bucket. `in_bucket` is called only once they are due.
+    pub fn judge_erasure(&mut self, now: Millis, in_bucket: impl FnOnce() -> BTreeMap<RecordId, String>) {
+        let Some(erasure) = self.erasure.take_if(|erasure| now >= erasure.deadline) else { return };
+
+        // A link back copies erased records into the cluster again.
+        let live =
+            self.live_logs(Site::Main).into_iter().flat_map(|log| self.logs[log].owed(&self.records, now));
+        let returned = BTreeSet::from_iter(live.map(|place| place.record));
+        let mut left = in_bucket();
+        left.retain(|record, _| erasure.records.contains(record) && !returned.contains(record));
+
+        self.count("erasures", 1);
+        if let Some((_, key)) = left.first_key_value() {
+            let message =
+                format!("{} erased record(s) are still in the bucket, such as in {key}", left.len());
+            self.report(Symptom::ErasedRecordsRemain, message);
+        }
+    }
+}
