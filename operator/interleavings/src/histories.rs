@@ -34,6 +34,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
+use clap::builder::RangedU64ValueParser;
 use env::Env;
 use parking_lot::Mutex;
 use serde_json::json;
@@ -44,7 +45,7 @@ use crate::{controllers, run, seeds};
 use finding::{Finding, Symptom};
 use open_findings::{OPEN, cause_of};
 use outcome::Outcome;
-use step::{History, Theme};
+use step::{DRAWN_COUNT, History, Theme};
 use team::Team;
 
 /// A history that takes longer than this in simulated time is stuck.
@@ -55,7 +56,7 @@ const TIME_LIMIT: Duration = Duration::from_hours(3);
 #[derive(clap::Args)]
 pub struct Arguments {
     /// How many seeds to run.
-    #[arg(long, default_value_t = 10)]
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..))]
     seeds: u64,
     /// The first seed; the others follow it.
     #[arg(long, default_value_t = 0)]
@@ -65,6 +66,7 @@ pub struct Arguments {
     themes: Vec<Theme>,
     /// Take only the steps with these numbers, separated by commas. A failure prints them.
     #[arg(long, value_name = "NUMBERS", value_delimiter = ',', num_args = 0..)]
+    #[arg(value_parser = RangedU64ValueParser::<usize>::new().range(..DRAWN_COUNT as u64))]
     steps: Option<Vec<usize>>,
     /// Let this open finding fail the run too, so that its history is shrunk and printed.
     #[arg(long, value_name = "CAUSE", value_parser = cause_names())]
@@ -155,8 +157,10 @@ fn describe_failure(arguments: &Arguments, seed: u64, outcome: &Outcome, finding
     let outcome = shrunk.as_ref().unwrap_or(outcome);
     let steps = Vec::from_iter(outcome.steps.iter().map(usize::to_string)).join(",");
     let fail_on = arguments.fail_on.as_ref().map(|cause| format!(" --fail-on {cause}")).unwrap_or_default();
+    let mistake =
+        std::env::var("OTTLA_MISTAKE").map(|name| format!("OTTLA_MISTAKE={name} ")).unwrap_or_default();
     format!(
-        "seed {seed} FAILED: {}\n{}\n\nrepeat it: cargo run --bin ottla-interleavings -- histories --seeds 1 --first-seed {seed} \
+        "seed {seed} FAILED: {}\n{}\n\nrepeat it: {mistake}cargo run --bin ottla-interleavings -- histories --seeds 1 --first-seed {seed} \
          --no-shrink{fail_on} --log info --steps {steps}\n",
         arguments.failure_in(outcome).unwrap_or(finding),
         outcome.transcript.join("\n"),

@@ -19,7 +19,7 @@ use super::site::{PROTECTED_TOPIC, Site, TOPICS, TopicAt, USERS};
 use crate::store::Omission;
 
 /// How many steps are drawn. Most of them are passed over or never reached.
-const DRAWN_COUNT: usize = 400;
+pub const DRAWN_COUNT: usize = 400;
 pub const PINS: [&str; 2] = ["good", "before-release"];
 /// How far a wrong clock is off.
 pub const CLOCK_ERROR: Millis = 7200 * SECOND;
@@ -327,7 +327,7 @@ impl Draw {
     }
 
     fn topic(&mut self) -> &'static str {
-        *self.rng.choose(&self.topics)
+        self.rng.choose::<&str>(&self.topics)
     }
 
     fn topic_at(&mut self) -> TopicAt {
