@@ -99,7 +99,8 @@ impl<E: Env> Backup<E> {
     }
 
     pub(crate) fn start(self: &Arc<Self>) {
-        let demands_restore = self.remote.config().restore.as_ref().is_some_and(|it| !it.is_conditional);
+        let demands_restore =
+            self.remote.context.config.restore.as_ref().is_some_and(|it| !it.is_conditional);
         if demands_restore && self.metadata.image().restore_phase().is_none() {
             tracing::warn!(
                 "ignoring ottla.restore.point, because this cluster was not created with it; to restore, set it on all nodes of a new cluster"
@@ -150,7 +151,7 @@ impl<E: Env> Backup<E> {
     /// `None` unless this broker is the coordinator.
     fn duty(&self) -> Option<Duty> {
         let image = self.metadata.image();
-        if !self.remote.is_first_broker() {
+        if !self.remote.context.is_first_broker() {
             None
         } else if image.is_restoring() {
             Some(Duty::Restore)
@@ -193,7 +194,7 @@ impl<E: Env> Backup<E> {
     }
 
     fn reader(&self) -> Reader<'_> {
-        self.remote.reader()
+        self.remote.reads.reader()
     }
 
     fn has_immutable_points(&self) -> bool {

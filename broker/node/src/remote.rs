@@ -2,81 +2,66 @@
 //!
 //! Producers, replication and local reads never wait for this layer, and a node without a bucket does not have it.
 //!
-//! - `ownership` finds out whether this cluster may write.
-//! - `schedule` gives each partition that needs it an upload pass (`leader`). A pass changes the partition's head through a
-//!   `HeadWriter`, and saves a copy of it if a recovery point waits for one (`manifests`).
-//! - `deletion` alone deletes objects. It takes only a [`remote::Garbage`], which `sweep` finds.
-//! - `reads` serves consumers, and `recovery` gives a replica the records that it lacks. In a restored cluster they see each
-//!   partition as its recovery point has it (`origin`).
-//! - `topic_restore` gives a new topic the records in another topic's folder.
+//! # Words
+//!
+//! - The *head* is the one object of a partition that is ever replaced. It lists the immutable objects with the records.
+//! - A *page* is an immutable list of older objects, which keeps the head small.
+//! - A *manifest* is an immutable copy of a head, which a recovery point references.
+//! - A cluster *claims* the bucket by writing the object `owner`. An elected leader *claims* a partition by writing its head,
+//!   which makes every later write of a former leader fail.
+//! - A *refill* downloads records into a replica's log.
+//! - A *sweep* deletes the objects in a partition's folder that neither the head nor a recovery point needs.
+//!
+//! # Parts
+//!
+//! Each part owns its state, both the broker's and that in a partition's [`RemoteState`], and uses only those below it.
+//!
+//! | Part | Job |
+//! |---|---|
+//! | `schedule`, `status` | give each partition its passes, and report on it |
+//! | `restore` | give a replica the records that it lacks |
+//! | `collect` | find what nothing needs any more |
+//! | `upload` | make each head follow its log |
+//! | `read` | serve the records that are only in the bucket |
+//! | `ownership` | find out whether this cluster may write, and delete while it may |
+//! | `store` | send requests, and decode and cache the responses |
 //!
 //! The reasons are in decisions 0026 and 0027 in `docs/decisions`.
 
-mod agreement;
-mod blocks;
-mod cache;
-mod claim;
-mod corruption;
-mod deleted_topics;
-mod deletion;
-mod downloads;
-mod head_writer;
-mod leader;
-mod lookup;
-mod manifests;
-mod origin;
-mod owner_query;
+mod collect;
+mod context;
+mod failures;
 mod ownership;
-mod points;
-mod probe;
-mod read_ahead;
-mod reader;
-mod reads;
-mod reconcile;
-mod recopy;
-mod recovery;
-mod refill;
+mod read;
+mod restore;
 mod schedule;
-mod shorten;
-mod state;
+mod status;
 mod store;
-mod sweep;
-mod time_lookup;
-mod topic_restore;
-mod unreadable;
 mod upload;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use controller::config::{BrokerSetting, SettingValue};
 use env::Env;
-use model::{LeaderEpoch, Uuid};
-use parking_lot::Mutex;
-use storage::{Log, ReadError};
-use tokio::sync::{OnceCell, Semaphore};
+use model::LeaderEpoch;
 
-use crate::config::RemoteConfig;
+use self::restore::{RestoreState, Restores};
 use crate::context::NodeContext;
-use crate::logs::{LogManager, LogOwner, PartitionKey};
+use crate::logs::{LogManager, LogOwner};
 use crate::raft::{MetadataCache, MetadataLog};
-use blocks::Blocks;
-use deletion::DeletionQueue;
-use ownership::Ownership;
+use collect::{Collector, SweepState};
+use context::{Partitions, RemoteContext};
+use ownership::{Deletions, Ownership};
+use read::{ReadState, Reads};
 use store::Store;
-use sweep::Sweeps;
+use upload::{UploadState, Uploads};
 
-pub(crate) use claim::takeover_advice;
-pub(crate) use manifests::{SaveRequest, SavedHead};
-pub(crate) use origin::{restore_end, restore_points};
-pub(crate) use reads::RemoteRead;
-pub(crate) use recovery::{Adoption, LogExtent, Recovery};
-pub(crate) use refill::{RefillRate, Tail};
+pub(crate) use self::restore::{Adoption, LogExtent, Recovery, Tail, topic_restore_end};
+pub use ownership::RemoteStatus;
+pub(crate) use ownership::takeover_advice;
+pub(crate) use read::{RemoteRead, TimeQuery, restore_end, restore_points};
 pub use remote::{RemoteError, RemoteErrorKind};
-pub(crate) use state::RemoteState;
-pub use state::{RemoteStatus, RemoteView};
-pub(crate) use time_lookup::TimeQuery;
-pub(crate) use topic_restore::topic_restore_end;
+pub use status::RemoteView;
+pub(crate) use upload::{SaveRequest, SavedHead};
 
 /// What this layer needs of a partition.
 pub(crate) trait RemoteOwner<E: Env>: LogOwner<E> {
@@ -95,29 +80,26 @@ pub(crate) trait RemoteOwner<E: Env>: LogOwner<E> {
     }
 }
 
+/// What a partition holds for this layer.
+#[derive(Default)]
+pub(crate) struct RemoteState {
+    read: ReadState,
+    upload: UploadState,
+    sweep: SweepState,
+    restore: RestoreState,
+}
+
 /// A broker's use of its bucket.
 pub(crate) struct RemoteStorage<E: Env, P> {
-    node: Arc<NodeContext<E>>,
-    raft: Arc<MetadataLog<E>>,
-    metadata: Arc<MetadataCache>,
-    logs: Arc<LogManager<E, P>>,
-    config: RemoteConfig,
-    store: Store<E>,
-    ownership: Mutex<Ownership>,
-    blocks: Blocks,
-    /// Bounds the heads and footers that are in use outside the cache.
-    lookups: Semaphore,
-    upload_memory: Arc<Semaphore>,
-    deletions: DeletionQueue,
-    sweeps: Sweeps,
-    /// The recovery points from which this cluster was restored, once they are read; `None` if they have expired.
-    origin: OnceCell<Option<restore::Timeline>>,
-    /// The points of the topic whose partition this broker has restored last.
-    topic_origin: tokio::sync::Mutex<Option<(Uuid, Arc<restore::Timeline>)>>,
-    /// The partitions that need an upload pass although their logs have not changed.
-    woken: Mutex<BTreeSet<PartitionKey>>,
-    /// This cluster's topics that may have a folder in the bucket, until they are deleted and it is marked.
-    stored_topics: Mutex<BTreeSet<Uuid>>,
+    pub(crate) context: Arc<RemoteContext<E>>,
+    partitions: Arc<Partitions<E, P>>,
+    pub(crate) store: Arc<Store<E>>,
+    pub(crate) ownership: Arc<Ownership<E>>,
+    deletions: Arc<Deletions<E>>,
+    pub(crate) reads: Arc<Reads<E, P>>,
+    pub(crate) uploads: Arc<Uploads<E, P>>,
+    pub(crate) collector: Arc<Collector<E, P>>,
+    pub(crate) restores: Restores<E, P>,
 }
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
@@ -129,75 +111,46 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         logs: &Arc<LogManager<E, P>>,
     ) -> Option<Arc<Self>> {
         let config = node.config.remote.clone()?;
-        Some(Arc::new(Self {
+        let context = Arc::new(RemoteContext {
             node: Arc::clone(node),
             raft: Arc::clone(raft),
             metadata: Arc::clone(metadata),
-            logs: Arc::clone(logs),
-            store: Store::new(node, &config),
-            ownership: Mutex::default(),
-            blocks: Blocks::new(config.download_bytes()),
-            lookups: Semaphore::new(32),
-            upload_memory: Arc::new(Semaphore::new(config.upload_bytes())),
-            deletions: DeletionQueue::default(),
-            sweeps: Sweeps::default(),
-            origin: OnceCell::new(),
-            topic_origin: Default::default(),
-            woken: Mutex::default(),
-            stored_topics: Mutex::default(),
             config,
+        });
+        let partitions = Arc::new(Partitions::new(logs));
+
+        let store = Arc::new(Store::new(node, &context.config));
+        let ownership = Arc::new(Ownership::new(&context, &store));
+        let deletions = Arc::new(Deletions::new(&ownership));
+        let reads = Arc::new(Reads::new(&context, &partitions, &store, &ownership));
+        let uploads = Arc::new(Uploads::new(&context, &partitions, &store, &ownership, &deletions, &reads));
+        let collector =
+            Arc::new(Collector::new(&context, &partitions, &store, &ownership, &deletions, &reads));
+        let restores = Restores::new(&context, &partitions, &store, &ownership, &reads, &uploads);
+
+        Some(Arc::new(Self {
+            context,
+            partitions,
+            store,
+            ownership,
+            deletions,
+            reads,
+            uploads,
+            collector,
+            restores,
         }))
     }
 
     /// Starts the background tasks.
     pub(crate) fn start(self: &Arc<Self>) {
-        self.node.spawn("remote-owner", Arc::clone(self).check_loop());
-        self.node.spawn("remote-reply", Arc::clone(self).reply_loop());
-        self.node.spawn("remote-schedule", Arc::clone(self).schedule_loop());
-        self.node.spawn("remote-delete", Arc::clone(self).delete_loop());
-        self.node.spawn("remote-mark", Arc::clone(self).mark_loop());
-        self.node.spawn("remote-remove", Arc::clone(self).removal_loop());
+        self.ownership.start();
+        self.context.node.spawn("remote-schedule", Arc::clone(self).schedule_loop());
+        self.deletions.start();
+        self.collector.start();
     }
 
     /// The bytes of downloads, uploads and cached indexes.
     pub(crate) fn memory_used_bytes(&self) -> usize {
-        let uploads = self.config.upload_bytes() - self.upload_memory.available_permits();
-        self.blocks.used_bytes() + uploads + self.store.cache.used_bytes()
+        self.reads.used_bytes() + self.uploads.used_bytes() + self.store.cache.used_bytes()
     }
-
-    /// The current value of a broker key that is a positive number.
-    pub(crate) fn setting<T: SettingValue + Into<i64>>(&self, setting: BrokerSetting<T>) -> u64 {
-        self.node.setting(&self.metadata.image(), setting)
-    }
-
-    /// Whether this is the unfenced broker with the lowest id, which works for the whole cluster.
-    pub(crate) fn is_first_broker(&self) -> bool {
-        let image = self.metadata.image();
-        let first = image.cluster.brokers.values().find(|broker| !broker.fenced);
-        first.is_some_and(|broker| broker.id == self.node.config.node_id)
-    }
-
-    /// The settings of the bucket.
-    pub(crate) fn config(&self) -> &RemoteConfig {
-        &self.config
-    }
-
-    /// Makes the schedule look at a partition.
-    fn wake(&self, partition: &P) {
-        self.woken.lock().insert(partition.key());
-    }
-
-    /// Reports a failed read of the local log, which may start a repair.
-    fn read_failed(&self, partition: &P, error: &ReadError) -> RemoteError {
-        self.logs.failures.read_failed(partition.topic_partition(), error);
-        RemoteError::retry(error.to_string())
-    }
-}
-
-/// Runs `operation` under the log's lock, unless that is stalled.
-fn with_log<E: Env, R>(
-    partition: &impl LogOwner<E>,
-    operation: impl FnOnce(&mut Log<E>) -> R,
-) -> Result<R, RemoteError> {
-    partition.try_with(operation).ok_or_else(|| RemoteError::retry("its disk does not respond"))
 }

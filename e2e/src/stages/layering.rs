@@ -133,6 +133,10 @@ pub fn run(context: &Context) -> Result<Tally> {
         checks.check(format_args!("no folder of {name} uses one above it"), layers::check(&sources, layers));
     }
     checks.check(
+        "no part of the remote storage uses one above it",
+        layers::check_remote(&context.root().join("broker/node/src/remote")),
+    );
+    checks.check(
         "no step of a plan uses a later one",
         plan::check(&context.root().join("operator/plan/src/cluster")),
     );

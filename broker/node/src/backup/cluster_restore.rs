@@ -38,7 +38,7 @@ impl<E: Env> Backup<E> {
 
     /// Each step fails if another broker has changed the phase since.
     async fn run_phases(&self) -> Result<(), Problem> {
-        let config = self.remote.config().restore.as_ref().ok_or_else(|| {
+        let config = self.remote.context.config.restore.as_ref().ok_or_else(|| {
             let id = self.node.config.node_id;
             let detail = format!("broker {id} lacks spec.restore (ottla.restore.point); set it again until the restore is complete");
             Problem::new("RestoreNotConfigured", detail)
@@ -119,7 +119,7 @@ impl<E: Env> Backup<E> {
         tracing::info!(
             point = point.name,
             topic_count = source.topics.len(),
-            takeover = !self.remote.is_drill(),
+            takeover = !self.remote.ownership.is_drill(),
             until = config.until.map(|time| time.utc_text()),
             exact = config.is_exact,
             "restoring the cluster from a recovery point"
@@ -129,13 +129,13 @@ impl<E: Env> Backup<E> {
 
     async fn finish_restore(&self, source: &RestorePlan) -> Result<(), Problem> {
         // A power loss may have taken the offsets since. Beside a running original, the point may have expired instead.
-        if self.attempt(|| self.remote.read_point(&source.point().name)).await?.is_some() {
+        if self.attempt(|| self.remote.store.read_point(&source.point().name)).await?.is_some() {
             self.restore_offsets(source).await?;
         }
 
         // Without a partition, nothing has waited for a takeover yet.
-        while self.remote.status().generation.is_none() {
-            self.report(self.remote.not_owned().into());
+        while self.remote.ownership.status().generation.is_none() {
+            self.report(self.remote.ownership.not_owned().into());
             self.node.env.sleep(DUTY_INTERVAL).await;
         }
 

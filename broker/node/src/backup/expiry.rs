@@ -55,10 +55,14 @@ impl<E: Env> Backup<E> {
 
         let mut failure_count = 0;
         loop {
-            env::timeout(&self.node.env, self.remote.config().check_interval, self.has_deletions.notified())
-                .await;
+            env::timeout(
+                &self.node.env,
+                self.remote.context.config.check_interval,
+                self.has_deletions.notified(),
+            )
+            .await;
             self.remove_ended_holds().await;
-            if self.remote.owned_generation().is_none() {
+            if self.remote.ownership.owned_generation().is_none() {
                 continue;
             }
 
@@ -93,11 +97,11 @@ impl<E: Env> Backup<E> {
         let expired = retention.expired(&points, self.node.expiry_time(retention.delay));
 
         catalog.condemned.extend(expired.iter().map(|name| name.to_string()));
-        self.remote.revoke_points(&expired, &retention.pins).await?;
+        self.remote.collector.revoke_points(&expired, &retention.pins).await?;
         drop(catalog);
 
         for name in &expired {
-            self.attempt(|| self.remote.delete_parts(name, &retention.pins)).await?;
+            self.attempt(|| self.remote.collector.delete_parts(name, &retention.pins)).await?;
         }
         self.end_erasure(&expired).await
     }
@@ -143,7 +147,7 @@ impl<E: Env> Backup<E> {
 
         // After a takeover, the backup may have been forgotten, or may have the shorter retention of an old point.
         let is_new_owner = if has_backup {
-            self.remote.origin_point().is_some()
+            self.remote.reads.origin_point().is_some()
         } else {
             self.value::<i64>(BackupKey::Since).is_none()
         };
@@ -156,7 +160,7 @@ impl<E: Env> Backup<E> {
             .extend(self.metadata.image().unfinished_topic_restores().flat_map(|restore| restore.points));
 
         PointRetention {
-            delay: self.remote.delete_delay(),
+            delay: self.remote.context.delete_delay(),
             hourly_count: self.kept_count(broker_settings::OTTLA_REMOTE_BACKUP_KEEP_HOURLY),
             daily_count: self.kept_count(broker_settings::OTTLA_REMOTE_BACKUP_KEEP_DAILY),
             weekly_count: self.kept_count(broker_settings::OTTLA_REMOTE_BACKUP_KEEP_WEEKLY),
@@ -167,7 +171,7 @@ impl<E: Env> Backup<E> {
     }
 
     async fn list_points(&self, catalog: &mut Catalog) -> Result<Vec<ListedPoint>, RemoteError> {
-        let names = self.remote.point_names().await?;
+        let names = self.remote.store.point_names().await?;
         let is_listed = |name: &String| names.binary_search(name).is_ok();
         catalog.complete.retain(|name, _| is_listed(name));
         catalog.given_up_at.retain(|name, _| is_listed(name));
@@ -191,7 +195,7 @@ impl<E: Env> Backup<E> {
 
         let read_at = self.node.env.now();
         let may_be_in_progress = self.may_be_in_progress(name);
-        match self.remote.read_point(name).await {
+        match self.remote.store.read_point(name).await {
             Ok(Some(point)) => {
                 let state = PointState::from(&point);
                 catalog.complete.insert(point.name, state);
@@ -202,7 +206,7 @@ impl<E: Env> Backup<E> {
             Ok(None) => {
                 let given_up_at = *catalog.given_up_at.entry(name.to_owned()).or_insert(read_at);
                 let is_over =
-                    read_at >= given_up_at + self.remote.config().request_timeout * ABANDONED_TIMEOUTS;
+                    read_at >= given_up_at + self.remote.context.config.request_timeout * ABANDONED_TIMEOUTS;
                 Ok(if is_over { PointState::Abandoned } else { PointState::Unfinished })
             }
             Err(error) if error.is_corruption() => Ok(PointState::Unreadable),

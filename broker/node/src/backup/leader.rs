@@ -84,7 +84,7 @@ impl<E: Env> Backup<E> {
             return unavailable(requested, "its leader's disk does not respond");
         };
         if self.metadata.is_hidden(partition.topic_id) {
-            result.size_bytes += self.remote.copied_bytes(&partition) as i64;
+            result.size_bytes += self.remote.restores.copied_bytes(&partition) as i64;
             result.free_bytes = self.usable_bytes().try_into().unwrap_or(i64::MAX);
         }
         if result.is_done {
@@ -139,7 +139,7 @@ impl<E: Env> Backup<E> {
         mistakes::inject!(PointDoesNotAwaitUploads => let end = log.uploaded().map_or(end, |it| it.end));
 
         let saved = if point.is_empty() {
-            self.remote.uploaded_up_to(partition, log, end).map(done)
+            self.remote.uploads.uploaded_up_to(partition, log, end).map(done)
         } else {
             let request = SaveRequest {
                 point,
@@ -147,7 +147,7 @@ impl<E: Env> Backup<E> {
                 known_fingerprint: requested.known_fingerprint as u64,
                 corrupt_offset: (requested.damaged_offset >= 0).then_some(Offset(requested.damaged_offset)),
             };
-            self.remote.save_head(partition, log, &request).map(saved_result)
+            self.remote.uploads.save_head(partition, log, &request).map(saved_result)
         };
 
         if let Some(result) = saved {

@@ -18,9 +18,9 @@ impl<E: Env> Backup<E> {
         &self,
         request: &ListRecoveryPointsRequest,
     ) -> Result<ListRecoveryPointsResponse, RemoteError> {
-        let mut names = self.remote.point_names().await?;
+        let mut names = self.remote.store.point_names().await?;
         names.retain(|name| request.before.is_empty() || *name < request.before);
-        let pins = match self.remote.read_pins().await {
+        let pins = match self.remote.store.read_pins().await {
             Err(error) if error.is_corruption() => self.copied_pins(),
             read => read?.0,
         };
@@ -46,7 +46,7 @@ impl<E: Env> Backup<E> {
     /// `None` if the point is unfinished or being deleted.
     async fn describe_point(&self, name: String, pins: &Pins) -> Result<Option<DescribedPoint>, RemoteError> {
         let pins = pins.for_point(&name).map(str::to_owned).collect();
-        let point = match self.remote.read_point(&name).await {
+        let point = match self.remote.store.read_point(&name).await {
             Err(error) if error.is_corruption() => {
                 return Ok(Some(DescribedPoint {
                     name,

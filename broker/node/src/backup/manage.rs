@@ -66,9 +66,9 @@ impl<E: Env> Backup<E> {
                 "the cluster does not use its bucket yet; run: {ENABLE_REMOTE_COMMAND}"
             )));
         }
-        match self.remote.owned_generation() {
+        match self.remote.ownership.owned_generation() {
             Some(_) => Ok(()),
-            None => Err(self.remote.not_owned().into()),
+            None => Err(self.remote.ownership.not_owned().into()),
         }
     }
 
@@ -143,7 +143,7 @@ impl<E: Env> Backup<E> {
 
         catalog.condemn(&names);
         self.has_deletions.notify_one();
-        self.remote.revoke_points(&Vec::from_iter(names.iter().map(String::as_str)), &pins).await?;
+        self.remote.collector.revoke_points(&Vec::from_iter(names.iter().map(String::as_str)), &pins).await?;
 
         if self.value(BackupKey::VerifiedPoint).is_some_and(|verified| names.contains(&verified)) {
             self.store(&[(BackupKey::VerifiedPoint, String::new())]).await?;
@@ -173,7 +173,7 @@ impl<E: Env> Backup<E> {
             ));
         }
 
-        let mut names = self.remote.point_names().await?;
+        let mut names = self.remote.store.point_names().await?;
         names.retain(|name| choice.allows(name));
         if names.is_empty() && matches!(choice, PointChoice::Named(_)) {
             return Err(self.reader().point_not_found(&choice));

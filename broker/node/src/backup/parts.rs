@@ -43,6 +43,6 @@ impl<'a, E: Env, T: PointItem> SectionWriter<'a, E, T> {
 
         let backup = self.backup;
         let generation = self.point.generation;
-        backup.attempt(|| backup.remote.write_for_point(generation, &key, bytes.clone())).await
+        backup.attempt(|| backup.remote.collector.write_for_point(generation, &key, bytes.clone())).await
     }
 }

@@ -18,7 +18,7 @@ impl<E: Env> Backup<E> {
         let copy = self.copied_pins();
         let has_copy = copy != Pins::default();
 
-        match self.attempt(|| self.remote.read_pins()).await {
+        match self.attempt(|| self.remote.store.read_pins()).await {
             Ok((_, None)) if has_copy => {}
             Ok((pins, version)) => {
                 self.copy_pins(&pins).await?;
@@ -35,8 +35,8 @@ impl<E: Env> Backup<E> {
         tracing::warn!(
             "the object `pins` is missing or corrupt; writing it again from the cluster's metadata"
         );
-        self.remote.rewrite_pins(&copy).await?;
-        Ok(self.remote.read_pins().await?)
+        self.remote.collector.rewrite_pins(&copy).await?;
+        Ok(self.remote.store.read_pins().await?)
     }
 
     /// Replaces the pins that were read in this `version`.
@@ -45,7 +45,7 @@ impl<E: Env> Backup<E> {
         pins: &Pins,
         version: Option<ObjectVersion>,
     ) -> Result<(), Problem> {
-        self.remote.write_pins(pins, version).await?;
+        self.remote.collector.write_pins(pins, version).await?;
         self.copy_pins(pins).await
     }
 

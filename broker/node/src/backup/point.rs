@@ -77,8 +77,9 @@ impl Draft {
 
 impl<E: Env> Backup<E> {
     pub(super) fn interval(&self) -> Duration {
-        INTERVAL_MIN
-            .max(Duration::from_millis(self.remote.setting(broker_settings::OTTLA_REMOTE_UPLOAD_INTERVAL_MS)))
+        INTERVAL_MIN.max(Duration::from_millis(
+            self.remote.context.setting(broker_settings::OTTLA_REMOTE_UPLOAD_INTERVAL_MS),
+        ))
     }
 
     /// How long a point waits for a partition that has become unavailable.
@@ -89,10 +90,11 @@ impl<E: Env> Backup<E> {
     pub(super) async fn point_loop(&self) {
         loop {
             // With another owner or level, a new point begins at once.
-            let generation = self.remote.owned_generation();
+            let generation = self.remote.ownership.owned_generation();
             let is_immutable = self.has_immutable_points();
             let has_changed = || {
-                self.remote.owned_generation() != generation || self.has_immutable_points() != is_immutable
+                self.remote.ownership.owned_generation() != generation
+                    || self.has_immutable_points() != is_immutable
             };
 
             tokio::select! {
@@ -129,10 +131,10 @@ impl<E: Env> Backup<E> {
     }
 
     async fn write_point(&self, generation: Option<u32>, started: Instant) -> Result<(), Problem> {
-        if !self.remote.is_drill() && self.value::<i64>(BackupKey::Since).is_none() {
+        if !self.remote.ownership.is_drill() && self.value::<i64>(BackupKey::Since).is_none() {
             self.store(&[(BackupKey::Since, self.node.env.wall_clock().0.to_string())]).await?;
         }
-        let generation = generation.ok_or_else(|| self.remote.not_owned())?;
+        let generation = generation.ok_or_else(|| self.remote.ownership.not_owned())?;
 
         let mut draft = self.begin(generation).await?;
         let image = self.metadata.image();
@@ -155,7 +157,7 @@ impl<E: Env> Backup<E> {
     /// Steps 1 and 2.
     async fn begin(&self, generation: u32) -> Result<Draft, Problem> {
         let is_immutable = self.has_immutable_points();
-        let mut names = self.attempt(|| self.remote.point_names()).await?;
+        let mut names = self.attempt(|| self.remote.store.point_names()).await?;
         let predecessor = if is_immutable { self.read_predecessor(&names, generation).await? } else { None };
 
         let time = self.node.env.wall_clock();
@@ -231,7 +233,7 @@ impl<E: Env> Backup<E> {
                 lacking_partition_count: draft.lacks.partition_count,
                 lacking_offsets_partitions: draft.lacks.offsets_partitions.clone(),
                 excluded_topics: self.node.configs(image).backup_exclusions(),
-                delete_delay_ms: self.remote.delete_delay().as_millis() as u64,
+                delete_delay_ms: self.remote.context.delete_delay().as_millis() as u64,
             });
         }
         let point = &draft.point;
@@ -240,7 +242,7 @@ impl<E: Env> Backup<E> {
         // Another coordinator may have given this point up, or the bucket may have been emptied.
         self.reader().part::<SavedRecord>(point, 0).await?;
         if let Some(Predecessor { point: predecessor, .. }) = &draft.predecessor
-            && self.attempt(|| self.remote.read_point(&predecessor.name)).await?.is_none()
+            && self.attempt(|| self.remote.store.read_point(&predecessor.name)).await?.is_none()
         {
             return Err(Problem::waiting(format!(
                 "the previous recovery point {} has disappeared",
@@ -250,12 +252,12 @@ impl<E: Env> Backup<E> {
 
         let key = keys::point_complete(&point.name);
         self.attempt(|| async {
-            if self.remote.current_started_point().as_ref() != Some(&point.name) {
+            if self.remote.collector.current_started_point().as_ref() != Some(&point.name) {
                 return Err(Problem::waiting(
                     "another broker has begun a point, or the metadata is not current",
                 ));
             }
-            Ok(self.remote.write_for_point(point.generation, &key, point.encode()).await?)
+            Ok(self.remote.collector.write_for_point(point.generation, &key, point.encode()).await?)
         })
         .await
     }

@@ -70,7 +70,7 @@ impl<E: Env> Backup<E> {
             tracing::info!(detail, "the restore is still running");
         } else if is_restoring {
             tracing::error!(error = detail, "the restore cannot continue; retrying");
-        } else if self.remote.owned_generation().is_some() {
+        } else if self.remote.ownership.owned_generation().is_some() {
             // Otherwise the check of the bucket has logged the cause.
             tracing::warn!(error = detail, "the next recovery point is delayed; retrying");
         }
@@ -177,13 +177,13 @@ impl<E: Env> Backup<E> {
 
         let held = Vec::from_iter(self.held_topics(&image).into_iter().map(|(name, _)| name));
         let mut warnings = restore_warnings(&image, &held);
-        if self.remote.is_drill() {
+        if self.remote.ownership.is_drill() {
             warnings.extend(superseded_warning(&image));
         }
 
         Some(DescribedRestore {
             phase: phase.name().to_owned(),
-            is_drill: self.remote.is_drill(),
+            is_drill: self.remote.ownership.is_drill(),
             point: image.backup_value(BackupKey::RestorePoint).unwrap_or_default(),
             point_time_ms: image.backup_value(BackupKey::RestorePointTime).unwrap_or(-1),
             until_ms: image.backup_value(BackupKey::RestoreUntil).unwrap_or(-1),

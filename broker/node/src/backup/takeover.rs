@@ -86,7 +86,7 @@ impl<E: Env> Backup<E> {
         self.report(Problem::waiting(
             "waiting a minute for a reply from the bucket's owner, in case it still runs",
         ));
-        if self.remote.query_owner().await? {
+        if self.remote.ownership.query_owner().await? {
             self.store_in(Some(Verifying), &[(BackupKey::RestoreLiveOwner, source.generation.to_string())])
                 .await?;
             return Err(self.bucket_in_use("was still running when this one started", source.generation));
@@ -102,7 +102,7 @@ impl<E: Env> Backup<E> {
 
     /// Whether an administrator has asked for the takeover from the owner of this generation.
     fn is_confirmed(&self, generation: u32) -> bool {
-        self.remote.config().takeover_generation > generation
+        self.remote.context.config.takeover_generation > generation
     }
 
     /// `state` completes "another cluster, which".

@@ -141,7 +141,7 @@ impl<E: Env> Backup<E> {
 
     /// The plan has exactly one topic.
     async fn replan(&self, restore: &TopicRestore) -> Result<RestorePlan, Problem> {
-        let timeline = self.remote.read_timeline(restore).await?;
+        let timeline = self.remote.restores.read_timeline(restore).await?;
         let topics = Vec::from_iter(timeline.topic(restore.source_id));
 
         let check = if restore.phase == Verifying { Check::Verify } else { Check::Nothing };

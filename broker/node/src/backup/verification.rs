@@ -85,7 +85,8 @@ impl<E: Env> Backup<E> {
         let mut last_run_at = None;
 
         loop {
-            let can_verify = || self.has_immutable_points() && self.remote.owned_generation().is_some();
+            let can_verify =
+                || self.has_immutable_points() && self.remote.ownership.owned_generation().is_some();
             self.wait_until(|| can_verify() && newest() != seen).await;
             let Some(name) = newest() else { return };
 
@@ -137,7 +138,7 @@ impl<E: Env> Backup<E> {
     async fn forget_lost_verified_point(&self) -> Result<(), Problem> {
         let Some(name) = self.value::<String>(BackupKey::VerifiedPoint) else { return Ok(()) };
 
-        match self.attempt(|| self.remote.read_point(&name)).await {
+        match self.attempt(|| self.remote.store.read_point(&name)).await {
             Ok(Some(_)) => Ok(()),
             Err(error) if !error.is_corruption() => Err(error.into()),
             Ok(None) | Err(_) => {
@@ -172,7 +173,7 @@ impl<E: Env> Backup<E> {
     async fn is_first_corruption_gone(&self, name: &str) -> Result<bool, RemoteError> {
         let location = self.value::<Finding>(BackupKey::Damage).and_then(|finding| finding.location);
         let Some(((topic_id, index), offset)) = location else { return Ok(true) };
-        let Some(point) = self.remote.read_point(name).await? else { return Ok(false) };
+        let Some(point) = self.remote.store.read_point(name).await? else { return Ok(false) };
 
         let topics = self.reader().topics(&point).await?;
         match topics.iter().find(|topic| topic.id == topic_id && (index as usize) < topic.partitions.len()) {
@@ -182,7 +183,7 @@ impl<E: Env> Backup<E> {
     }
 
     async fn verify(&self, cursor: &Cursor) -> Result<Verdict, Problem> {
-        let read_point = || self.attempt(|| self.remote.read_point(&cursor.point));
+        let read_point = || self.attempt(|| self.remote.store.read_point(&cursor.point));
         let point = match read_point().await {
             Ok(Some(point)) if point.is_immutable() => point,
             Ok(_) => return Ok(Verdict::NotApplicable),
@@ -235,7 +236,7 @@ impl<E: Env> Backup<E> {
     /// After how many verifications each of these partitions has had its turn.
     fn turn_count(&self, partition_count: usize) -> usize {
         let per_day =
-            self.remote.config().sweep_interval.div_duration_f64(self.verification_interval()) as usize;
+            self.remote.context.config.sweep_interval.div_duration_f64(self.verification_interval()) as usize;
         partition_count.div_ceil(TURN_PARTITION_COUNT_MIN).min(per_day).max(1)
     }
 

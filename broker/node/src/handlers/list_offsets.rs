@@ -56,9 +56,10 @@ pub(crate) async fn handle<E: Env>(
     };
 
     let remote_ms = match (request.timeout_ms, &replicas.remote) {
-        (..=0, Some(remote)) => {
-            remote.setting(broker_settings::REMOTE_LIST_OFFSETS_REQUEST_TIMEOUT_MS).min(i32::MAX as u64)
-        }
+        (..=0, Some(remote)) => remote
+            .context
+            .setting(broker_settings::REMOTE_LIST_OFFSETS_REQUEST_TIMEOUT_MS)
+            .min(i32::MAX as u64),
         (ms, _) => ms.unsigned_abs().into(),
     };
     let deadline = replicas.node.env.now() + Duration::from_millis(remote_ms);

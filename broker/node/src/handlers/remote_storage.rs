@@ -40,7 +40,7 @@ pub(crate) async fn describe<E: Env>(
         response.topic_restores = backup.map(|it| it.topic_restore_statuses()).unwrap_or_default();
         response.topic_restores.retain(|it| may_describe(&it.topic) && may_describe(&it.source));
 
-        let status = remote.status();
+        let status = remote.ownership.status();
         response.url = Some(status.url);
         response.is_checked = status.is_checked;
         response.generation = status.generation.map_or(-1, i64::from);

@@ -316,7 +316,7 @@ impl<E: Env> Node<E> {
             remote: remote.map(|remote| {
                 let replicas = self.logs.table.all().into_iter();
                 (
-                    remote.status(),
+                    remote.ownership.status(),
                     replicas
                         .filter_map(|it| remote.view(&it).map(|view| (it.topic_partition.clone(), view)))
                         .collect(),

@@ -1,12 +1,27 @@
-//! This cluster's role in the bucket, and the periodic check that keeps it and the status current.
+//! Whether this cluster may write to the bucket: its role, and the periodic check that keeps that and the status current.
+//!
+//! `claim` makes one check, `probe` tests the store first, and `owner_query` finds out whether another owner still runs.
+//! `deletion` is here because every deletion confirms the ownership again.
 
+mod claim;
+mod deletion;
+mod owner_query;
+mod probe;
+
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
 use image::{BackupKey, MetadataImage, RestorePhase};
+use model::Uuid;
+use parking_lot::Mutex;
 
-use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStatus, RemoteStorage};
+use super::context::RemoteContext;
+use super::store::Store;
+use super::{RemoteError, RemoteErrorKind};
+pub(crate) use claim::takeover_advice;
+pub(super) use deletion::Deletions;
 
 /// How often the task looks whether a check is due early.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -15,22 +30,44 @@ const UNDECIDED_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How many times as often a store is checked while it fails.
 const FAILING_SPEEDUP: u32 = 20;
 
+/// The state of a broker's bucket.
+#[derive(Clone, Debug)]
+pub struct RemoteStatus {
+    /// Without credentials.
+    pub url: String,
+    /// Whether the first check has ended.
+    pub is_checked: bool,
+    /// The generation of its owner, if that is known.
+    pub generation: Option<u32>,
+    /// Why nothing is uploaded.
+    pub problem: Option<RemoteError>,
+}
+
+/// Whether this cluster may write to the bucket.
+pub(crate) struct Ownership<E: Env> {
+    context: Arc<RemoteContext<E>>,
+    store: Arc<Store<E>>,
+    state: Mutex<State>,
+    /// This cluster's topics that may have a folder in the bucket, until they are deleted and the folder is marked.
+    stored_topics: Mutex<BTreeSet<Uuid>>,
+}
+
 #[derive(Default)]
-pub(super) struct Ownership {
+struct State {
     role: Role,
     /// Whether the store has passed the probe. No head is written before.
-    pub(super) is_probed: bool,
+    is_probed: bool,
     is_checked: bool,
     problem: Option<RemoteError>,
     /// How often the bucket was found emptied. Each time, all that is known of its partitions is void.
-    pub(super) loss_count: u32,
+    loss_count: u32,
     /// Whether the schedule must look at all partitions, although they have not changed.
-    pub(super) has_news: bool,
+    has_news: bool,
 }
 
 /// This cluster's role, with the bucket's generation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Role {
+pub(crate) enum Role {
     #[default]
     Unknown,
     Owner(u32),
@@ -39,22 +76,36 @@ pub(super) enum Role {
 
 /// When a check probes the store.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Probing {
+enum Probing {
     /// Only if it has never passed.
     Once,
     /// In any case, to find out why writes or deletions fail.
     Again,
 }
 
-impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
+impl<E: Env> Ownership<E> {
+    pub(super) fn new(context: &Arc<RemoteContext<E>>, store: &Arc<Store<E>>) -> Self {
+        Self {
+            context: Arc::clone(context),
+            store: Arc::clone(store),
+            state: Mutex::default(),
+            stored_topics: Mutex::default(),
+        }
+    }
+
+    pub(super) fn start(self: &Arc<Self>) {
+        self.context.node.spawn("remote-owner", Arc::clone(self).check_loop());
+        self.context.node.spawn("remote-reply", Arc::clone(self).reply_loop());
+    }
+
     pub(crate) fn status(&self) -> RemoteStatus {
-        let Ownership { role, is_checked, problem, .. } = &*self.ownership.lock();
+        let State { role, is_checked, problem, .. } = &*self.state.lock();
         let generation = match role {
             Role::Unknown => None,
             Role::Owner(generation) | Role::Reader(generation) => Some(*generation),
         };
         RemoteStatus {
-            url: self.config.bucket.to_string(),
+            url: self.context.config.bucket.to_string(),
             is_checked: *is_checked,
             generation,
             problem: problem.clone(),
@@ -67,13 +118,46 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     }
 
     pub(super) fn role(&self) -> Role {
-        self.ownership.lock().role
+        self.state.lock().role
     }
 
-    pub(super) fn set_role(&self, role: Role) {
-        let mut ownership = self.ownership.lock();
-        ownership.has_news |= ownership.role != role;
-        ownership.role = role;
+    fn set_role(&self, role: Role) {
+        let mut state = self.state.lock();
+        state.has_news |= state.role != role;
+        state.role = role;
+    }
+
+    /// How often the bucket was found emptied.
+    pub(super) fn loss_count(&self) -> u32 {
+        self.state.lock().loss_count
+    }
+
+    /// Whether anything has changed since the last call that concerns all partitions.
+    pub(super) fn take_news(&self) -> bool {
+        std::mem::take(&mut self.state.lock().has_news)
+    }
+
+    /// The ids of this cluster's topics that may have a folder in the bucket.
+    pub(super) fn stored_topics(&self) -> BTreeSet<Uuid> {
+        self.stored_topics.lock().clone()
+    }
+
+    pub(super) fn is_stored_topic(&self, id: Uuid) -> bool {
+        self.stored_topics.lock().contains(&id)
+    }
+
+    pub(super) fn add_stored_topics(&self, ids: impl IntoIterator<Item = Uuid>) {
+        self.stored_topics.lock().extend(ids);
+    }
+
+    /// Adds the topics that an earlier process has stored. The schedule may have skipped their partitions so far.
+    pub(super) fn load_stored_topics(&self, ids: &BTreeSet<Uuid>) {
+        self.stored_topics.lock().extend(ids);
+        self.state.lock().has_news = true;
+    }
+
+    pub(super) fn remove_stored_topic(&self, id: Uuid) {
+        self.stored_topics.lock().remove(&id);
     }
 
     /// Whether the bucket is another cluster's.
@@ -83,14 +167,14 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
     /// Whether the cluster was restored, and has neither taken the bucket over nor is told to.
     pub(crate) fn is_drill(&self) -> bool {
-        let image = self.metadata.image();
+        let image = self.context.metadata.image();
         if image.restore_phase().is_none() {
             return false;
         }
 
         let restored_generation = image.backup_value(BackupKey::RestoreGeneration);
         let takes_over = self.restore_takes_over(&image)
-            || restored_generation.is_some_and(|restored| self.config.takeover_generation > restored);
+            || restored_generation.is_some_and(|restored| self.context.config.takeover_generation > restored);
         let has_taken_over =
             self.owned_generation().is_some() || image.backup_value::<i64>(BackupKey::Since).is_some();
         !takes_over && !has_taken_over
@@ -98,13 +182,13 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
     /// Whether the restore that has created this cluster takes the bucket over. Only `ottla.remote.takeover.generation` can
     /// make a drill of a superseded point do that.
-    pub(super) fn restore_takes_over(&self, image: &MetadataImage) -> bool {
+    fn restore_takes_over(&self, image: &MetadataImage) -> bool {
         let is_set = |key| image.backup_value(key) == Some(true);
         if is_set(BackupKey::RestoreIsConditional) {
             return true;
         }
 
-        let Some(restore) = &self.config.restore else { return false };
+        let Some(restore) = &self.context.config.restore else { return false };
         let is_undecided = restore.is_conditional && image.restore_phase() == Some(RestorePhase::Verifying);
         is_undecided || restore.takes_over && !is_set(BackupKey::RestoreIsSuperseded)
     }
@@ -116,7 +200,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
     /// Whether a new replica can expect to read the bucket.
     pub(crate) fn is_healthy(&self) -> bool {
-        self.ownership.lock().problem.is_none() && !self.store.reads.is_failing()
+        self.state.lock().problem.is_none() && !self.store.reads.is_failing()
     }
 
     /// Reads the owner, and returns the bucket's generation if it is still this cluster.
@@ -124,14 +208,10 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         self.check(Probing::Once).await?.ok_or_else(|| self.not_owned())
     }
 
-    pub(super) fn feature_level(&self) -> i16 {
-        self.metadata.image().features.level(controller::REMOTE_FEATURE)
-    }
-
-    pub(super) async fn check_loop(self: Arc<Self>) {
+    async fn check_loop(self: Arc<Self>) {
         let store = &self.store;
         loop {
-            let level = self.feature_level();
+            let level = self.context.feature_level();
             let claimant = self.claimant();
 
             let has_write_failures = store.writes.is_failing() || store.deletions.is_failing();
@@ -142,15 +222,20 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 Err(_) => self.check(probing).await.err(),
             };
 
-            let is_decided = problem.is_some() || claimant.is_some() || self.metadata.image().is_restoring();
+            let is_decided =
+                problem.is_some() || claimant.is_some() || self.context.metadata.image().is_restoring();
             if is_decided {
                 self.report(problem);
             }
 
-            let checked_at = self.node.env.now();
-            while self.feature_level() == level && self.claimant() == claimant {
-                self.node.env.sleep(if is_decided { POLL_INTERVAL } else { UNDECIDED_POLL_INTERVAL }).await;
-                if self.node.env.now() >= checked_at + self.check_interval() {
+            let checked_at = self.context.node.env.now();
+            while self.context.feature_level() == level && self.claimant() == claimant {
+                self.context
+                    .node
+                    .env
+                    .sleep(if is_decided { POLL_INTERVAL } else { UNDECIDED_POLL_INTERVAL })
+                    .await;
+                if self.context.node.env.now() >= checked_at + self.check_interval() {
                     break;
                 }
             }
@@ -162,28 +247,28 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let has_failed = self.status().problem.is_some_and(|it| it.kind != RemoteErrorKind::OtherOwner);
         if has_failed || [&store.reads, &store.writes, &store.deletions].iter().any(|lane| lane.is_failing())
         {
-            self.config.check_interval / FAILING_SPEEDUP
+            self.context.config.check_interval / FAILING_SPEEDUP
         } else {
-            self.config.check_interval
+            self.context.config.check_interval
         }
     }
 
     fn report(&self, problem: Option<RemoteError>) {
         let is_drill = self.is_drill();
-        let mut ownership = self.ownership.lock();
+        let mut state = self.state.lock();
 
-        match (&problem, &ownership.problem) {
+        match (&problem, &state.problem) {
             (Some(error), None) if is_drill && error.kind == RemoteErrorKind::OtherOwner => {
                 tracing::info!("{error}")
             }
             (Some(error), before) if before.as_ref().is_none_or(|before| before.kind != error.kind) => {
                 tracing::warn!(%error, "nothing is uploaded to the bucket; new records stay on the disks meanwhile");
             }
-            (None, Some(_)) => tracing::info!(bucket = %self.config.bucket, "the bucket works again"),
+            (None, Some(_)) => tracing::info!(bucket = %self.context.config.bucket, "the bucket works again"),
             _ => {}
         }
 
-        ownership.is_checked = true;
-        ownership.problem = problem;
+        state.is_checked = true;
+        state.problem = problem;
     }
 }

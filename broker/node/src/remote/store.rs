@@ -8,7 +8,10 @@
 //! it cannot replace what another writer has stored meanwhile. If a refused attempt was applied after all, the next one
 //! fails on its condition. So no error, not even a failed condition, proves that the object was not written.
 
+mod cache;
+mod lookup;
 mod rate_limit;
+mod reader;
 mod silence;
 
 use std::fmt::Display;
@@ -21,12 +24,13 @@ use bytes::Bytes;
 use env::{Bucket, BucketError, BucketErrorKind, BucketFuture, Env, Listing, ObjectVersion, PutCondition};
 use tokio::sync::Semaphore;
 
-use super::cache::Cache;
 use super::{RemoteError, RemoteErrorKind};
 use crate::config::RemoteConfig;
 use crate::context::NodeContext;
 use crate::metrics::{Metrics, RemoteRequests};
-use rate_limit::RateLimit;
+use cache::Cache;
+pub(super) use lookup::StoredHead;
+pub(super) use rate_limit::RateLimit;
 use silence::SilenceLimit;
 
 /// After this many failures in a row, requests of that kind back off.
@@ -43,7 +47,7 @@ const REPEAT_BACKOFF_MIN: Duration = Duration::from_millis(100);
 const BYTES_PER_CONNECTION: usize = 512 << 10;
 
 /// A node's access to its bucket.
-pub(super) struct Store<E: Env> {
+pub(crate) struct Store<E: Env> {
     env: E,
     bucket: Arc<dyn Bucket>,
     silence_limit: SilenceLimit,
@@ -51,8 +55,6 @@ pub(super) struct Store<E: Env> {
     pub(super) reads: Lane,
     pub(super) writes: Lane,
     pub(super) deletions: Lane,
-    /// That of all restores of single topics.
-    pub(super) restore_rate_limit: RateLimit,
     pub(super) cache: Cache,
 }
 
@@ -83,7 +85,6 @@ impl<E: Env> Store<E> {
             reads: Lane::new(read_count, |metrics| &metrics.remote.fetch),
             writes: Lane::new(read_count / 2, |metrics| &metrics.remote.copy),
             deletions: Lane::new(4, |metrics| &metrics.remote.delete),
-            restore_rate_limit: RateLimit::default(),
             cache: Cache::new(config.cache_bytes()),
         }
     }

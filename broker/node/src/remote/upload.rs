@@ -1,305 +1,79 @@
-//! Copies a leader's stable batches into objects. One is built while the earlier ones are sent.
+//! Makes each partition's head follow its log. Only the leader uploads, in *passes* (`pass`), when `timing` says so.
 //!
-//! Records wait until they fill an object, until the upload interval ends, or until a recovery point or the local retention
-//! asks for them. The head's last small objects are uploaded again together with them, as [`merge_start`] decides.
+//! - All changes go through a [`HeadWriter`], and count once it has replaced the head by compare-and-set.
+//! - `reconcile` and `repair` make the head a prefix of the log. `objects` appends to it, and `recopy` replaces it.
+//! - `manifests` saves a copy of it if a recovery point waits for one.
+//! - `agreement` tells any replica which of its segments the bucket has.
 
-use std::ops::Range;
+mod agreement;
+mod head_writer;
+mod manifests;
+mod objects;
+mod pass;
+mod progress;
+mod reconcile;
+mod recopy;
+mod repair;
+mod shorten;
+mod timing;
+
 use std::sync::Arc;
 
-use controller::config::broker_settings;
-use env::{Env, PutCondition};
-use model::Offset;
-use remote::keys::ObjectKind;
-use remote::{BuiltObject, EndState, Entry, MergePolicy, ObjectBuilder, merge_start};
-use storage::{LogConfig, ReadRequest, StorageError};
-use tokio::sync::OwnedSemaphorePermit;
+use env::Env;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::agreement::LogShape;
-use super::head_writer::HeadWriter;
-use super::schedule::is_flush_due;
-use super::{RemoteError, RemoteOwner, RemoteStorage, with_log};
-use crate::raft::read_parts;
+use super::RemoteOwner;
+use super::context::{Partitions, RemoteContext};
+use super::ownership::{Deletions, Ownership};
+use super::read::Reads;
+use super::store::Store;
+pub(super) use head_writer::{HeadWriter, Leadership};
+pub(crate) use manifests::{SaveRequest, SavedHead};
+pub(super) use pass::NextPass;
+pub(super) use progress::{Term, UploadState};
+pub(super) use reconcile::Reconciled;
+pub(super) use shorten::size_before;
+pub(super) use timing::TICK;
 
-/// How many objects share one write of the head.
-const OBJECTS_PER_PASS: u64 = 8;
-/// Objects below this part of a full one are small.
-const SMALL_OBJECT_DIVISOR: u64 = 16;
-
-/// What an upload continues.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum UploadKind {
-    /// The partition's head.
-    Append,
-    /// A new copy of the whole log, which takes compacted batches too.
-    Recopy,
+/// A broker's uploads.
+pub(crate) struct Uploads<E: Env, P> {
+    context: Arc<RemoteContext<E>>,
+    partitions: Arc<Partitions<E, P>>,
+    store: Arc<Store<E>>,
+    ownership: Arc<Ownership<E>>,
+    deletions: Arc<Deletions<E>>,
+    reads: Arc<Reads<E, P>>,
+    /// The bytes of the objects that are being built or sent.
+    memory: Arc<Semaphore>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum UploadOutcome {
-    Done,
-    /// A full object is still waiting.
-    HasMore,
-    /// The log cleaner was first, so the next batches may lack tombstones, or values whose successors come later.
-    IsCompacted,
-}
-
-/// The log at the start of an upload.
-struct UploadPlan {
-    kind: UploadKind,
-    config: Arc<LogConfig>,
-    /// The last stable offset.
-    end: Offset,
-    /// This replica's cleaner may have removed records before this offset.
-    cleaned_end: Offset,
-    /// Whether it takes all stable records, and not only full objects.
-    flushes: bool,
-    /// Whether `remote.copy.lag.ms` holds the records back.
-    is_delayed: bool,
-}
-
-impl UploadPlan {
-    /// Whether the batches must be as they were written.
-    fn needs_originals(&self) -> bool {
-        mistakes::inject!(CompactedBatchesAreAppendedToTheBackup => return false);
-        self.config.cleanup_policy.compact && self.kind == UploadKind::Append
+impl<E: Env, P: RemoteOwner<E>> Uploads<E, P> {
+    pub(super) fn new(
+        context: &Arc<RemoteContext<E>>,
+        partitions: &Arc<Partitions<E, P>>,
+        store: &Arc<Store<E>>,
+        ownership: &Arc<Ownership<E>>,
+        deletions: &Arc<Deletions<E>>,
+        reads: &Arc<Reads<E, P>>,
+    ) -> Self {
+        Self {
+            context: Arc::clone(context),
+            partitions: Arc::clone(partitions),
+            store: Arc::clone(store),
+            ownership: Arc::clone(ownership),
+            deletions: Arc::clone(deletions),
+            reads: Arc::clone(reads),
+            memory: Arc::new(Semaphore::new(context.config.upload_bytes())),
+        }
     }
 
-    /// Whether a gap in the offsets shows compaction, by the replica from which this one has copied the log. A mirror link
-    /// leaves gaps in any case.
-    fn refuses_gaps(&self) -> bool {
-        self.needs_originals() && self.config.mirror_link.is_none()
-    }
-}
-
-impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
+    /// Waits for the memory of an object. One that exceeds the pool gets all of it.
     pub(super) async fn reserve_upload(&self, bytes: u64) -> Option<OwnedSemaphorePermit> {
-        let bytes = bytes.min(self.config.upload_bytes() as u64) as u32;
-        Arc::clone(&self.upload_memory).acquire_many_owned(bytes).await.ok()
-    }
-}
-
-impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
-    /// Uploads what is due, and adds it to the head.
-    pub(super) async fn upload(
-        &mut self,
-        shape: &LogShape,
-        kind: UploadKind,
-    ) -> Result<UploadOutcome, RemoteError> {
-        let plan = self.plan_upload(kind)?;
-        if plan.config.upload_interval().is_none() || plan.is_delayed || plan.end <= self.head.end() {
-            return Ok(UploadOutcome::Done);
-        }
-        if plan.needs_originals() && self.head.end() < plan.cleaned_end {
-            return Ok(UploadOutcome::IsCompacted);
-        }
-
-        let new_bytes = self.local_bytes(self.head.end()..plan.end).await?;
-        if !plan.flushes && new_bytes < self.remote.config.object_bytes() {
-            return Ok(UploadOutcome::Done);
-        }
-
-        let start = self.merged_start(&plan, shape, new_bytes).unwrap_or(self.head.end());
-        self.send_objects(&plan, shape, start).await
+        let bytes = bytes.min(self.context.config.upload_bytes() as u64) as u32;
+        Arc::clone(&self.memory).acquire_many_owned(bytes).await.ok()
     }
 
-    fn plan_upload(&self, kind: UploadKind) -> Result<UploadPlan, RemoteError> {
-        let now = self.remote.node.env.now();
-        with_log(self.partition, |log| {
-            let mut progress = self.partition.remote().progress.lock();
-            let is_due = is_flush_due(log, &progress, now);
-
-            progress.lag.update(log, now);
-            if is_due && log.pending_bytes() < self.remote.config.object_bytes() * OBJECTS_PER_PASS / 2 {
-                progress.lag.begin_full_upload(log, now);
-            }
-
-            let end = log.last_stable_offset();
-            mistakes::inject!(UploadPassesTheStableOffset => let end = log.high_watermark());
-            UploadPlan {
-                kind,
-                config: Arc::clone(log.config()),
-                end,
-                cleaned_end: log.cleaned_end(),
-                flushes: is_due || kind == UploadKind::Recopy,
-                is_delayed: kind == UploadKind::Append && progress.lag.delayed_since.is_some(),
-            }
-        })
-    }
-
-    /// The size of the log's batches with these offsets.
-    pub(super) async fn local_bytes(&self, offsets: Range<Offset>) -> Result<u64, RemoteError> {
-        let failed = |error| self.remote.read_failed(self.partition, &error);
-        let (start_position, _) = storage::locate(self.partition, offsets.start).await.map_err(failed)?;
-        let (end_position, _) = storage::locate(self.partition, offsets.end).await.map_err(failed)?;
-
-        with_log(self.partition, |log| {
-            log.bytes_from(offsets.start, start_position)
-                .saturating_sub(log.bytes_from(offsets.end, end_position))
-        })
-    }
-
-    /// The first offset of the small objects that this upload replaces. The log must still have them unchanged.
-    fn merged_start(&self, plan: &UploadPlan, shape: &LogShape, new_bytes: u64) -> Option<Offset> {
-        let now = self.remote.node.env.wall_clock();
-        let unchanged_from = shape.local_start.max(self.head.log_start).max(plan.cleaned_end);
-        let is_replaceable = |object: &Entry| {
-            object.start >= unchanged_from
-                && (object.last_crc != 0 || !plan.refuses_gaps())
-                && now.0.saturating_sub(object.created.0) < plan.config.segment_ms
-        };
-
-        let policy = if self.head.has_manifests { MergePolicy::Geometric } else { MergePolicy::Always };
-        let small_bytes = self.remote.config.object_bytes() / SMALL_OBJECT_DIVISOR;
-        merge_start(&self.head.objects, new_bytes, policy, small_bytes, is_replaceable)
-    }
-
-    /// Builds and sends the objects from `start` on, and adds them to the head.
-    async fn send_objects(
-        &mut self,
-        plan: &UploadPlan,
-        shape: &LogShape,
-        mut start: Offset,
-    ) -> Result<UploadOutcome, RemoteError> {
-        let remote = self.remote;
-        let full_bytes = remote.config.object_bytes();
-        let mut waiting_bytes = self.local_bytes(start..plan.end).await?;
-        let mut state = self.state_at_end().await?;
-
-        let mut sending = Vec::new();
-        let mut outcome = UploadOutcome::Done;
-        while (sending.len() as u64) < OBJECTS_PER_PASS
-            && start < plan.end
-            && (plan.flushes || waiting_bytes >= full_bytes)
-        {
-            let quota = || remote.setting(broker_settings::REMOTE_LOG_MANAGER_COPY_MAX_BYTES_PER_SECOND);
-            remote.store.writes.rate_limit.pace(&remote.node.env, waiting_bytes.min(full_bytes), quota).await;
-            let memory = remote.reserve_upload(waiting_bytes.min(full_bytes)).await;
-
-            let builder = self.build(start..plan.end, std::mem::take(&mut state), shape).await?;
-            let is_compacted = builder.is_compacted();
-            if is_compacted && plan.refuses_gaps() {
-                outcome = UploadOutcome::IsCompacted;
-                break;
-            }
-            let Some(built) = builder.finish(plan.config.producer_id_expiration_ms) else { break };
-
-            let BuiltObject { mut entry, parts, state: end_state } = built;
-            if is_compacted && (plan.config.tiering.is_none() || plan.kind == UploadKind::Recopy) {
-                entry.last_crc = 0;
-            }
-            start = entry.end;
-            state = end_state;
-            waiting_bytes = waiting_bytes.saturating_sub(entry.data_bytes);
-            outcome = if waiting_bytes >= full_bytes { UploadOutcome::HasMore } else { UploadOutcome::Done };
-
-            let sender = Arc::clone(remote);
-            let key = entry.data_key(&self.folder);
-            sending.push(remote.node.spawn_with_output("remote-upload", async move {
-                let _memory = memory;
-                sender.store.put(&key, parts, PutCondition::Always).await.map(|_| entry)
-            }));
-            if remote.store.writes.is_failing() {
-                break;
-            }
-        }
-
-        let sent = futures::future::join_all(sending).await;
-        self.add_sent(sent, state, shape)?;
-        Ok(outcome)
-    }
-
-    /// Adds the objects before the first failure, so that an unreliable store still makes progress. `state` is that after
-    /// the last object that was built.
-    fn add_sent(
-        &mut self,
-        sent: Vec<Result<Entry, RemoteError>>,
-        state: EndState,
-        shape: &LogShape,
-    ) -> Result<(), RemoteError> {
-        if with_log(self.partition, |log| log.generation())? != shape.generation {
-            return Err(RemoteError::retry("the log was truncated, compacted or repaired"));
-        }
-        if let Some(Err(error)) = sent.first() {
-            return Err(error.clone());
-        }
-
-        for entry in sent.into_iter().map_while(Result::ok) {
-            let replaced = self.head.push(entry, &shape.epochs);
-            self.dropped.extend(replaced.iter().map(|object| object.name(ObjectKind::Data)));
-        }
-
-        if let Some(last) = self.head.objects.last().filter(|last| last.end == state.offset) {
-            self.remote.store.remember_end_state(&self.folder, last, state);
-        }
-        Ok(())
-    }
-
-    /// The producers and aborted transactions at the head's end.
-    async fn state_at_end(&self) -> Result<EndState, RemoteError> {
-        if let Some(last) = self.head.objects.last() {
-            let mut state = self.remote.store.end_state(&self.folder, last).await?;
-            state.producers.evict_before(with_log(self.partition, |log| log.evicted_producers_end())?);
-            return Ok(state);
-        }
-
-        // The log start offset may be within a batch.
-        let failed = |error| self.remote.read_failed(self.partition, &error);
-        let start = self.head.log_start;
-        let (_, first_batch) = storage::locate(self.partition, start).await.map_err(failed)?;
-        let offset = first_batch.map_or(start, |batch| batch.base_offset.min(start));
-
-        let producers = storage::producers_at(self.partition, offset).await.map_err(failed)?;
-        Ok(EndState { offset, producers, aborted: Vec::new() })
-    }
-
-    /// Reads the batches of one object: at least one new batch, and then as many as fit.
-    async fn build(
-        &self,
-        offsets: Range<Offset>,
-        state: EndState,
-        shape: &LogShape,
-    ) -> Result<ObjectBuilder, RemoteError> {
-        let partition = self.partition;
-        let RemoteStorage { node, config, .. } = &**self.remote;
-        let failed = |error| self.remote.read_failed(partition, &error);
-
-        let known_end = state.offset.max(offsets.start);
-        let mut builder = ObjectBuilder::new(
-            offsets.start,
-            state,
-            (self.writer, node.env.random_u64()),
-            node.env.wall_clock(),
-        );
-
-        while builder.end() <= known_end
-            || builder.size_bytes() + config.block_bytes() <= config.object_bytes()
-        {
-            let request = ReadRequest {
-                offset: builder.end(),
-                bytes_max: config.block_bytes(),
-                upper_bound: offsets.end,
-                at_least_one: true,
-            };
-            let (slice, aborted) = storage::read_committed(partition, &request).await.map_err(failed)?;
-            mistakes::inject!(UploadPassesTheStableOffset if slice.size_bytes == 0 => let slice = storage::read(partition, &request).await.map_err(failed)?);
-            if slice.size_bytes == 0 {
-                break;
-            }
-
-            let pushed = match read_parts(&slice.parts).await {
-                Ok(batches) => {
-                    builder.push(batches, slice.end_offset, &aborted, &shape.epochs).map_err(|it| it.0)
-                }
-                Err(error) => Err(with_log(partition, |log| {
-                    StorageError::during("read", log.dir())(error).to_string()
-                })?),
-            };
-            if let Err(reason) = pushed {
-                // This starts the repair of a corrupt segment.
-                storage::verify_again(partition, request.offset, slice.size_bytes).await.map_err(failed)?;
-                return Err(RemoteError::retry(reason));
-            }
-        }
-        Ok(builder)
+    pub(super) fn used_bytes(&self) -> usize {
+        self.context.config.upload_bytes() - self.memory.available_permits()
     }
 }

@@ -262,7 +262,8 @@ fn wait_max<E: Env>(
     if let Some(remote) = &replicas.remote
         && awaits_download(reads)
     {
-        let download_wait = Duration::from_millis(remote.setting(broker_settings::REMOTE_FETCH_MAX_WAIT_MS));
+        let download_wait =
+            Duration::from_millis(remote.context.setting(broker_settings::REMOTE_FETCH_MAX_WAIT_MS));
         return params.wait_max.max(download_wait);
     }
     params.wait_max

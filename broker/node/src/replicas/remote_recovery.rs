@@ -134,7 +134,7 @@ impl<E: Env> RemoteRecovery<E> {
             && progress.epoch == election.epoch
         {
             progress.is_done = true;
-            self.remote.end_claim(&partition);
+            self.remote.restores.end_claim(&partition);
         }
     }
 
@@ -169,8 +169,8 @@ impl<E: Env> RemoteRecovery<E> {
 
         let mut tail = None;
         if election.restore == Some(Restoring::Cluster) {
-            let reading = Box::pin(self.remote.origin_tail(partition));
-            tail = reading.await.inspect_err(|error| self.remote.claim_failed(partition, error))?;
+            let reading = Box::pin(self.remote.restores.origin_tail(partition));
+            tail = reading.await.inspect_err(|error| self.remote.restores.claim_failed(partition, error))?;
         }
         Box::pin(self.complete_log(partition, election, recovery, tail)).await
     }
@@ -187,7 +187,8 @@ impl<E: Env> RemoteRecovery<E> {
 
         let is_partial = election.restore.is_some() || partition.with(|log| has_download_marker(log));
         let extent = if is_partial { LogExtent::Partial } else { LogExtent::Whole };
-        Ok(Box::pin(self.remote.claim(partition, election.epoch, election.truncation, extent)).await?)
+        Ok(Box::pin(self.remote.restores.claim(partition, election.epoch, election.truncation, extent))
+            .await?)
     }
 
     /// Adds the records and the transaction markers that the log lacks.

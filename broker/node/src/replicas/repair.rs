@@ -196,7 +196,7 @@ impl<E: Env> Repairer<E> {
             }
             RepairError::NoCopy { .. } => {
                 // Just after a start, the bucket is not usable yet. The next attempt may find the records there.
-                if self.bucket_for(partition).is_some_and(|remote| !remote.status().is_checked) {
+                if self.bucket_for(partition).is_some_and(|remote| !remote.ownership.status().is_checked) {
                     return;
                 }
 
@@ -222,7 +222,7 @@ impl<E: Env> Repairer<E> {
         };
 
         let from_bucket = |offset| async move {
-            remote.copy(partition, offset).await.map_err(|error| format!("the bucket: {error}"))
+            remote.reads.copy(partition, offset).await.map_err(|error| format!("the bucket: {error}"))
         };
         let from_either = |offset| async move {
             match from_replicas(offset).await {

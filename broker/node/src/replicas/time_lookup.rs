@@ -50,7 +50,7 @@ async fn remote_by_time<E: Env>(
             return Ok(None);
         }
 
-        match remote.find_time(partition, only_in_bucket, query).await {
+        match remote.reads.find_time(partition, only_in_bucket, query).await {
             Ok(found) => return Ok(found),
             Err(error) if error.kind == RemoteErrorKind::Retry => env.sleep(REMOTE_RETRY_BACKOFF).await,
             Err(error) => {

@@ -26,6 +26,38 @@ pub(super) const NODE: &[&str] = &[
     "lifecycle",
 ];
 
+/// The modules of `node/src/remote`, from the bottom.
+const REMOTE: &[&str] = &[
+    "context",
+    "failures",
+    "store",
+    "ownership",
+    "read",
+    "upload",
+    "collect",
+    "restore",
+    "status",
+    "schedule",
+];
+
+/// Checks the modules of `node/src/remote`, which reach each other through that module.
+pub(super) fn check_remote(sources: &Path) -> Result<()> {
+    for file in files_matching(sources, &|_| true)? {
+        let path = Path::new(&file).strip_prefix(sources)?;
+        let above = remote_uses_above(path, &std::fs::read_to_string(&file)?)?;
+        ensure!(above.is_empty(), "{file} uses {above:?}, which is not below it; pass in what it needs");
+    }
+    Ok(())
+}
+
+/// All modules may use the errors and the partition's trait, which are in `remote` itself.
+fn remote_uses_above(path: &Path, text: &str) -> Result<Vec<String>> {
+    let as_if_root = text.replace("crate::", "node::").replace("node::remote::", "crate::");
+    let mut above = uses_above(REMOTE, path, &as_if_root)?;
+    above.retain(|name| !["RemoteError", "RemoteErrorKind", "RemoteOwner"].contains(&name.as_str()));
+    Ok(above)
+}
+
 pub(super) fn check(sources: &Path, layers: &[&str]) -> Result<()> {
     for file in files_matching(sources, &|_| true)? {
         let path = Path::new(&file).strip_prefix(sources)?;
@@ -72,5 +104,17 @@ mod tests {
         assert_eq!(above("logs.rs", "use super::replicas;"), ["replicas"]);
         assert_eq!(above("logs.rs", "use crate::Node;"), ["Node"]);
         assert!(uses_above(NODE, Path::new("helpers.rs"), "").is_err());
+    }
+
+    #[test]
+    fn a_part_of_the_remote_storage_uses_only_those_below_it() {
+        let above = |path, text| remote_uses_above(Path::new(path), text).unwrap();
+        assert_eq!(
+            above("read/fetch.rs", "use crate::remote::{RemoteError, store}; use crate::raft;"),
+            [""; 0]
+        );
+        assert_eq!(above("read/fetch.rs", "use crate::remote::upload::Term;"), ["upload"]);
+        assert_eq!(above("read/fetch.rs", "use crate::remote::RemoteStorage;"), ["RemoteStorage"]);
+        assert_eq!(above("read.rs", "use super::collect::Collector;"), ["collect"]);
     }
 }

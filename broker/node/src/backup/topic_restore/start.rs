@@ -140,7 +140,7 @@ impl<E: Env> Backup<E> {
             );
             return Err(Problem::new(reasons::NOT_ENABLED, detail));
         }
-        if self.remote.is_drill() {
+        if self.remote.ownership.is_drill() {
             let detail = "this cluster is a drill, and only the bucket's owner restores single topics; restore it there";
             return Err(Problem::new(RemoteErrorKind::OtherOwner.name(), detail));
         }

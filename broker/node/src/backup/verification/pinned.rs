@@ -66,7 +66,7 @@ impl<E: Env> Backup<E> {
         name: &str,
         known: Option<&Finding>,
     ) -> Result<Option<Finding>, RemoteError> {
-        let point = self.attempt(|| self.remote.read_point(name)).await?;
+        let point = self.attempt(|| self.remote.store.read_point(name)).await?;
         let point = point.ok_or_else(|| RemoteError::missing(&keys::point_complete(name)))?;
         self.reader().check_other_parts(&point).await?;
 

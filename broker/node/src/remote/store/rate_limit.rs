@@ -7,14 +7,14 @@ use model::Instant;
 use parking_lot::Mutex;
 
 #[derive(Default)]
-pub(in crate::remote) struct RateLimit {
+pub(crate) struct RateLimit {
     /// Until when it is used up.
     paced_until: Mutex<Instant>,
 }
 
 impl RateLimit {
     /// Waits until `count` units fit into a rate per second. A raised rate applies within a second.
-    pub(in crate::remote) async fn pace(&self, env: &impl Env, mut count: u64, rate: impl Fn() -> u64) {
+    pub(crate) async fn pace(&self, env: &impl Env, mut count: u64, rate: impl Fn() -> u64) {
         while count > 0 {
             let rate = rate().max(1);
             let part = count.min(rate);

@@ -51,7 +51,8 @@ impl<E: Env> Follower<E> {
         *partition.tiered().history.lock() = Some(HistoryDownload { following: self.following, result });
 
         self.manager.node.spawn("remote-history", async move {
-            match remote.history_through(&partition, last_uploaded.offset, last_uploaded.epoch).await {
+            match remote.restores.history_through(&partition, last_uploaded.offset, last_uploaded.epoch).await
+            {
                 Ok(history) => drop(sender.send(history)),
                 Err(error) => warn_of_failed_download(&partition, &error),
             }

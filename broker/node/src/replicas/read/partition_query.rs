@@ -207,7 +207,7 @@ impl<E: Env> PartitionQuery<'_, E> {
         }
         let is_uploaded =
             log.uploaded().is_some_and(|uploaded| uploaded.replaces_segments && offset < uploaded.end);
-        is_uploaded && !locked.is_in_sync(follower) && remote.is_healthy()
+        is_uploaded && !locked.is_in_sync(follower) && remote.ownership.is_healthy()
     }
 
     fn record_progress(&self, locked: &mut Locked<'_, E>, follower: FollowerId) -> Result<(), ErrorCode> {
@@ -297,14 +297,14 @@ impl<E: Env> PartitionQuery<'_, E> {
         let Some(remote) = &self.replicas.remote else { return unreadable };
 
         let log = locked.log();
-        let local_start = (remote.lineage(partition, log), log.local_start_offset());
+        let local_start = (remote.reads.lineage(partition, log), log.local_start_offset());
         let offsets = locked.visible_offsets();
         drop(locked);
 
         let read = if self.peeks {
-            remote.peek(partition, local_start, request)
+            remote.reads.peek(partition, local_start, request)
         } else {
-            remote.read(partition, local_start, request)
+            remote.reads.read(partition, local_start, request)
         };
         match read {
             RemoteRead::Unreadable => unreadable,

@@ -60,7 +60,7 @@ impl<E: Env> RemoteRecovery<E> {
             self.restart(partition, epoch, restart).await?;
         }
 
-        self.remote.refill(partition, &manifest, || self.may_append(partition, epoch)).await?;
+        self.remote.restores.refill(partition, &manifest, || self.may_append(partition, epoch)).await?;
         Ok(())
     }
 

@@ -32,8 +32,8 @@ impl<E: Env> RemoteRecovery<E> {
         let restore =
             self.metadata.image().topic_restore(partition.topic_id).ok_or("the restore was cancelled")?;
 
-        let report = |error: &RemoteError| self.remote.claim_failed(partition, error);
-        let tail = Box::pin(self.remote.topic_tail(&restore, partition.topic_partition.partition.0))
+        let report = |error: &RemoteError| self.remote.restores.claim_failed(partition, error);
+        let tail = Box::pin(self.remote.restores.topic_tail(&restore, partition.topic_partition.partition.0))
             .await
             .inspect_err(report)?;
         let Some(tail) = tail else { return Ok(()) };
@@ -41,9 +41,12 @@ impl<E: Env> RemoteRecovery<E> {
         let mut recovery = Recovery::default();
         let is_tiered = partition.with(|log| log.config().tiering.is_some());
         if is_tiered && !tail.ending.kept.objects.is_empty() {
-            Box::pin(self.remote.copy_objects(partition, election.epoch, &tail)).await.inspect_err(report)?;
+            Box::pin(self.remote.restores.copy_objects(partition, election.epoch, &tail))
+                .await
+                .inspect_err(report)?;
             recovery =
-                Box::pin(self.remote.claim(partition, election.epoch, None, LogExtent::Partial)).await?;
+                Box::pin(self.remote.restores.claim(partition, election.epoch, None, LogExtent::Partial))
+                    .await?;
         }
         Box::pin(self.complete_log(partition, election, recovery, Some(tail))).await
     }
@@ -75,14 +78,14 @@ impl<E: Env> RemoteRecovery<E> {
 
         // A log without any of the records starts at their first batch, which may begin before the log start offset.
         if is_incomplete && log_end <= manifest.log_start {
-            let start = self.remote.first_batch_start(&tail.log.folder, manifest).await;
-            let start = start.inspect_err(|error| self.remote.claim_failed(partition, error))?;
+            let start = self.remote.restores.first_batch_start(&tail.log.folder, manifest).await;
+            let start = start.inspect_err(|error| self.remote.restores.claim_failed(partition, error))?;
             if start != log_end {
                 self.restart(partition, epoch, Restart::EmptyAt(start)).await?;
             }
         }
 
         let is_allowed = || self.may_append(partition, epoch);
-        Ok(self.remote.append_tail(partition, tail, is_allowed).await?)
+        Ok(self.remote.restores.append_tail(partition, tail, is_allowed).await?)
     }
 }

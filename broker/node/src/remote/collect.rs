@@ -1,0 +1,65 @@
+//! Finds the objects that nothing needs any more, and hands them to the deletion.
+//!
+//! - `sweep` finds them in the folder of a partition that this broker leads.
+//! - `deleted_topics` removes the folders of deleted topics.
+//! - `points` reads which objects the recovery points need, and writes and deletes the points' own objects.
+
+mod deleted_topics;
+mod points;
+mod sweep;
+
+use std::sync::Arc;
+
+use env::Env;
+use tokio::sync::Semaphore;
+
+use super::RemoteOwner;
+use super::context::{Partitions, RemoteContext};
+use super::ownership::{Deletions, Ownership};
+use super::read::Reads;
+use super::store::Store;
+use sweep::SharedPoints;
+pub(super) use sweep::SweepState;
+
+/// Bounds the large listings in memory, and the upload passes that long sweeps take up.
+const CONCURRENT_SWEEPS: usize = 4;
+
+/// A broker's garbage collection.
+pub(crate) struct Collector<E: Env, P> {
+    context: Arc<RemoteContext<E>>,
+    partitions: Arc<Partitions<E, P>>,
+    store: Arc<Store<E>>,
+    ownership: Arc<Ownership<E>>,
+    deletions: Arc<Deletions<E>>,
+    reads: Arc<Reads<E, P>>,
+    sweep_turns: Semaphore,
+    /// One reading of the recovery points, for a round of sweeps.
+    points: tokio::sync::Mutex<Option<SharedPoints>>,
+}
+
+impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
+    pub(super) fn new(
+        context: &Arc<RemoteContext<E>>,
+        partitions: &Arc<Partitions<E, P>>,
+        store: &Arc<Store<E>>,
+        ownership: &Arc<Ownership<E>>,
+        deletions: &Arc<Deletions<E>>,
+        reads: &Arc<Reads<E, P>>,
+    ) -> Self {
+        Self {
+            context: Arc::clone(context),
+            partitions: Arc::clone(partitions),
+            store: Arc::clone(store),
+            ownership: Arc::clone(ownership),
+            deletions: Arc::clone(deletions),
+            reads: Arc::clone(reads),
+            sweep_turns: Semaphore::new(CONCURRENT_SWEEPS),
+            points: Default::default(),
+        }
+    }
+
+    pub(super) fn start(self: &Arc<Self>) {
+        self.context.node.spawn("remote-mark", Arc::clone(self).mark_loop());
+        self.context.node.spawn("remote-remove", Arc::clone(self).removal_loop());
+    }
+}

@@ -1,0 +1,72 @@
+//! Finds out through the bucket whether its owner still runs.
+//!
+//! Every broker of the owner reads the object `owner-query` a few times a minute, and answers a new one by replacing
+//! `owner-reply`. So an idle owner writes nothing, and no clocks are compared.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use env::{Env, PutCondition};
+use remote::keys;
+use restore::Reader;
+
+use super::Ownership;
+use crate::remote::{RemoteError, RemoteErrorKind};
+
+/// How often each broker of the owner looks for a query while its sender waits.
+const QUERY_READ_COUNT: u32 = 4;
+/// How often the sender looks for a reply. It counts reads and not time, so an outage of the store is not taken for silence.
+const REPLY_READ_COUNT: u32 = 60;
+
+impl<E: Env> Ownership<E> {
+    /// Whether the owner replies within one interval of the bucket's checks.
+    pub(crate) async fn query_owner(&self) -> Result<bool, RemoteError> {
+        let reader = Reader::new(&*self.store);
+        let read_reply = || reader.retrying(|| self.read_text(keys::OWNER_REPLY));
+
+        let before = read_reply().await?;
+        reader.retrying(|| self.write_random_text(keys::OWNER_QUERY)).await?;
+
+        for _ in 0..REPLY_READ_COUNT {
+            self.context.node.env.sleep(self.context.config.check_interval / REPLY_READ_COUNT).await;
+            if read_reply().await? != before {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    pub(super) async fn reply_loop(self: Arc<Self>) {
+        let mut answered = None;
+        loop {
+            self.context.node.env.sleep(self.context.config.check_interval / QUERY_READ_COUNT).await;
+            if self.owned_generation().is_some()
+                && let Err(error) = self.reply(&mut answered).await
+            {
+                tracing::debug!(%error, "failed to answer a query for the bucket's owner; retrying");
+            }
+        }
+    }
+
+    async fn reply(&self, answered: &mut Option<Bytes>) -> Result<(), RemoteError> {
+        let query = self.read_text(keys::OWNER_QUERY).await?;
+        if query.is_some() && query != *answered {
+            self.confirm_ownership().await?;
+            self.write_random_text(keys::OWNER_REPLY).await?;
+            *answered = query;
+        }
+        Ok(())
+    }
+
+    async fn read_text(&self, key: &str) -> Result<Option<Bytes>, RemoteError> {
+        match self.store.get_bytes(key, None).await {
+            Err(error) if error.kind == RemoteErrorKind::Missing => Ok(None),
+            read => read.map(Some),
+        }
+    }
+
+    async fn write_random_text(&self, key: &str) -> Result<(), RemoteError> {
+        let text = format!("{:016x}", self.context.node.env.random_u64());
+        self.store.put(key, vec![text.into()], PutCondition::Always).await.map(drop)
+    }
+}
