@@ -36,9 +36,9 @@ pub use admin::{
     ListedTransaction, LogDir, LogDirReplica, MirrorChange, MirrorMark, MirrorTopic, NamedPoint,
     NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PointPage, PointRequest, PointSummary,
     PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity, Reassignment, Recovery, RemoteProblem,
-    RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage, RestoreState, ScramChange, ScramCredentials,
-    ShareOffset, ShareOffsets, StreamsTasks, TopicRestore, TopicRestoreState, TopicUse, TransactionFilter,
-    UpgradeType, call_separately, first_error,
+    RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage, RestoreState, RetentionHold, ScramChange,
+    ScramCredentials, ShareOffset, ShareOffsets, StreamsTasks, TopicRestore, TopicRestoreState, TopicUse,
+    TransactionFilter, UpgradeType, call_separately, first_error,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,

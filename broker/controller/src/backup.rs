@@ -6,6 +6,7 @@
 //! - A dynamic value that all brokers had becomes cluster-wide. Any other goes to the broker with the same id, if there is one.
 //! - A static topic default or backup policy becomes a dynamic cluster-wide value, but only if the new cluster has another
 //!   value. So with the original's files it stays static, and later edits of the files still apply.
+//! - The time after which retention holds end is never restored. It deletes restored records, so the new cluster must ask for it.
 //!
 //! `min.insync.replicas` is safe on fewer brokers, because a leader limits it to the number of replicas.
 
@@ -24,6 +25,8 @@ pub const BACKUP_KEY: &str = "ottla.remote.backup.enable";
 /// The defaults that delete records. Every point has them as cluster-wide values, even if they were static or Kafka's
 /// defaults, so they are restored like static ones.
 const RETENTION_DEFAULTS: [&str; 3] = ["log.cleanup.policy", "log.retention.bytes", "log.retention.ms"];
+
+const RETENTION_HOLD_KEY: &str = "ottla.remote.restore.retention.hold.ms";
 
 /// A point has the other static values as the configs of this topic. No topic can have that name, so 0.3.0 skips them.
 const STATIC_VALUES: &str = "ottla:static";
@@ -99,6 +102,7 @@ fn restored_config(
         (ConfigResourceType::Topic, topic) => {
             has_topic(topic) || topic == ConfigResource::resource_owners().name
         }
+        (ConfigResourceType::Broker, _) if config.name == RETENTION_HOLD_KEY => false,
         (ConfigResourceType::Broker, "") if RETENTION_DEFAULTS.contains(&config.name.as_str()) => {
             return restored_static(config, configs);
         }

@@ -2,17 +2,28 @@
 
 use std::str::FromStr;
 
-use model::Uuid;
+use model::{TimestampMs, Uuid};
 
 use crate::{ConfigResource, MetadataImage};
 
-/// How the key of a retention hold begins. The topic's id follows, and the value is the least `retention.ms` and
-/// `retention.bytes` that keep its restored records, with a comma between them.
+/// How the keys of retention holds begin. The topic's id follows.
 pub const RETENTION_HOLD_PREFIX: &str = "hold/";
+const HOLD_START_SUFFIX: &str = "/since";
 
-/// The key of a topic's retention hold.
+/// The value of every new [`retention_hold_key`].
+///
+/// Only a broker of 0.4.0 reads the value, as the `retention.ms` and `retention.bytes` from which on it may ignore and
+/// remove the hold. What the records need grows with time, so only these numbers stay enough.
+pub const RETENTION_HOLD_VALUE: &str = "9223372036854775807,9223372036854775807";
+
+/// The key that exists while a topic's retention is held.
 pub fn retention_hold_key(topic: Uuid) -> String {
     format!("{RETENTION_HOLD_PREFIX}{topic}")
+}
+
+/// The key of the time at which a topic's retention hold began. A broker of 0.4.0 neither writes nor removes it.
+pub fn retention_hold_start_key(topic: Uuid) -> String {
+    format!("{RETENTION_HOLD_PREFIX}{topic}{HOLD_START_SUFFIX}")
 }
 
 /// The key of the offset at which a partition's restore ends, because a later object is missing or corrupt.
@@ -174,9 +185,20 @@ impl MetadataImage {
         self.configs.get(&ConfigResource::backup_state())?.get(key).map(String::as_str)
     }
 
-    /// The topics that have a retention hold. A hold has no effect once its topic is deleted or has enough retention.
+    /// The topics that have a retention hold. A hold may outlive its topic for a moment.
     pub fn retention_holds(&self) -> impl Iterator<Item = Uuid> {
         self.backup_entries(RETENTION_HOLD_PREFIX).filter_map(|(topic, _)| topic.parse().ok())
+    }
+
+    /// When a topic's retention hold began; `None` if that is not stored.
+    pub fn retention_hold_start(&self, topic: Uuid) -> Option<TimestampMs> {
+        self.backup_text(&retention_hold_start_key(topic))?.parse().ok().map(TimestampMs)
+    }
+
+    /// The topics with the start of a retention hold, whether or not the hold still exists.
+    pub fn retention_hold_starts(&self) -> impl Iterator<Item = Uuid> {
+        let entries = self.backup_entries(RETENTION_HOLD_PREFIX);
+        entries.filter_map(|(key, _)| key.strip_suffix(HOLD_START_SUFFIX)?.parse().ok())
     }
 
     /// The keys of the backup's state that have a prefix, without it, and their values.

@@ -19,7 +19,10 @@ mod topic_restore;
 mod topics;
 mod versions;
 
-pub use backup::{BackupKey, RETENTION_HOLD_PREFIX, RestorePhase, restore_limit_key, retention_hold_key};
+pub use backup::{
+    BackupKey, RETENTION_HOLD_PREFIX, RETENTION_HOLD_VALUE, RestorePhase, restore_limit_key,
+    retention_hold_key, retention_hold_start_key,
+};
 pub use cluster::{BrokerRegistration, ClusterImage, ControllerRegistration, Endpoint, FeatureRange};
 pub use configs::{ClientQuotaEntity, ConfigResource, ConfigResourceType};
 pub use delta::{MetadataDelta, TopicChange, TopicDelta};

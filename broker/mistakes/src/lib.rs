@@ -196,6 +196,10 @@ mistakes! {
         CompactedBatchesAreAppendedToTheBackup
         /// A recovery point is complete before its records are uploaded.
         PointDoesNotAwaitUploads
+        /// A restore judges the need for a retention hold by a log's newest timestamp.
+        HoldJudgesByNewestTimestamp
+        /// A retention hold ends once the retention exceeds the age that the records had at the restore.
+        HoldEndsByAgeAtRestore
         /// A recovery point saves the group offsets after the ends of the partitions.
         OffsetsAreSavedLast
         /// The objects that a head drops are deleted at once, although manifests name them.

@@ -11,6 +11,7 @@ mod metadata_version;
 mod names;
 pub mod node_properties;
 pub mod properties;
+pub mod retention;
 mod subnet;
 mod time;
 mod uuid;

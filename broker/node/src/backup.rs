@@ -168,14 +168,20 @@ impl<E: Env> Backup<E> {
             None => std::future::pending().await,
             Some(Duty::Restore) => Box::pin(self.restore()).await,
             Some(Duty::CleanUp) => {
-                Box::pin(futures::future::join(self.expiry_loop(), self.topic_restore_loop())).await;
+                Box::pin(futures::future::join3(
+                    self.expiry_loop(),
+                    self.topic_restore_loop(),
+                    self.retention_hold_loop(),
+                ))
+                .await;
             }
             Some(Duty::BackUp) => {
-                Box::pin(futures::future::join4(
+                Box::pin(futures::future::join5(
                     self.point_loop(),
                     self.verification_loop(),
                     self.expiry_loop(),
                     self.topic_restore_loop(),
+                    self.retention_hold_loop(),
                 ))
                 .await;
             }

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use bytes::{Buf, BufMut, Bytes};
+use model::retention::Span;
 use model::{LeaderEpoch, Offset, TimestampMs};
 
 use crate::codec::{self, FormatError, require};
@@ -128,6 +129,12 @@ impl Entry {
     }
 }
 
+impl From<&Entry> for Span {
+    fn from(entry: &Entry) -> Self {
+        Self { end: entry.end, size_bytes: entry.data_bytes, retained_from: entry.retained_from }
+    }
+}
+
 /// The one of consecutive entries that has `offset`.
 pub fn containing(entries: &[Entry], offset: Offset) -> Option<&Entry> {
     entries.get(entries.partition_point(|entry| entry.end <= offset)).filter(|entry| entry.start <= offset)
@@ -169,71 +176,5 @@ impl Page {
         require_consecutive(page.0.iter())?;
         let is_named = !page.0.is_empty() && page.entry(entry.writer, entry.random) == *entry;
         require(is_named, "it is not the page that the head describes").map(|()| page)
-    }
-}
-
-/// A topic's total retention at one moment.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Retention {
-    /// An object whose retention began before this time has expired.
-    pub expired_before: Option<TimestampMs>,
-    /// By how much the log exceeds `retention.bytes`.
-    pub excess_bytes: u64,
-}
-
-impl Retention {
-    /// Keeps everything.
-    pub const NONE: Self = Self { expired_before: None, excess_bytes: 0 };
-
-    /// What `retention.ms` and `retention.bytes` mean `now`, for a log of this size.
-    pub fn new(limit_ms: Option<i64>, limit_bytes: Option<u64>, size_bytes: u64, now: TimestampMs) -> Self {
-        Self {
-            expired_before: limit_ms.map(|ms| TimestampMs(now.0.saturating_sub(ms))),
-            excess_bytes: limit_bytes.map_or(0, |limit| size_bytes.saturating_sub(limit)),
-        }
-    }
-
-    /// The log start offset after it is applied to the log's oldest objects; `None` if it keeps the first.
-    pub fn log_start(mut self, oldest: &[Entry]) -> Option<Offset> {
-        let expired = oldest.iter().take_while(|entry| {
-            let is_excess = entry.data_bytes <= self.excess_bytes;
-            self.excess_bytes = self.excess_bytes.saturating_sub(entry.data_bytes);
-            is_excess || Some(entry.retained_from) < self.expired_before
-        });
-        expired.last().map(|entry| entry.end)
-    }
-}
-
-/// The least retention that deletes none of a log's records now.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct NeededRetention {
-    /// As `retention.ms`.
-    pub ms: i64,
-    /// As `retention.bytes`.
-    pub bytes: i64,
-}
-
-impl NeededRetention {
-    /// For a tiered log, whose retention deletes whole objects.
-    pub fn for_objects(oldest: &Entry, size_bytes: u64, now: TimestampMs) -> Self {
-        Self {
-            ms: now.0.saturating_sub(oldest.retained_from.0),
-            bytes: size_bytes.saturating_sub(oldest.data_bytes) as i64 + 1,
-        }
-    }
-
-    /// For a log that is downloaded into segments. One may end within the `oldest` object, so this errs on the high side.
-    pub fn for_segments(oldest: &Entry, size_bytes: u64, segment_bytes: u64, now: TimestampMs) -> Self {
-        let first_segment = Entry {
-            retained_from: oldest.retained_from.min(oldest.created),
-            data_bytes: oldest.data_bytes.min(segment_bytes / 2),
-            ..*oldest
-        };
-        Self::for_objects(&first_segment, size_bytes, now)
-    }
-
-    /// What two logs need together.
-    pub fn max(self, other: Self) -> Self {
-        Self { ms: self.ms.max(other.ms), bytes: self.bytes.max(other.bytes) }
     }
 }

@@ -43,7 +43,7 @@ pub use builder::{BuiltObject, EndState, ObjectBuilder, shows_compaction};
 pub use codec::FormatError;
 pub use continuation::continued;
 pub use corrupt_reads::CorruptReads;
-pub use entry::{Entry, NeededRetention, Page, Retention, Writer, containing};
+pub use entry::{Entry, Page, Writer, containing};
 pub use error::{RemoteError, RemoteErrorKind};
 pub use footer::{Block, Footer};
 pub use garbage::{FolderListing, FolderSweep, Garbage, SweepOutcome};

@@ -3,6 +3,7 @@ mod garbage;
 mod points;
 
 use bytes::Bytes;
+use model::retention::Expiry;
 use model::{LeaderEpoch, Offset, ProducerEpoch, ProducerId, TimestampMs};
 use records::BatchBuilder;
 use storage::{AbortedTransaction, LeaderEpochs};
@@ -124,13 +125,10 @@ fn only_a_later_leader_or_a_takeover_truncates_a_head() {
 fn retention_removes_only_a_prefix() {
     let mut objects = head().objects;
     let size = objects[0].data_bytes;
-    let by_size = |excess_bytes| Retention { excess_bytes, ..Default::default() }.log_start(&objects);
+    let by_size = |excess_bytes| Expiry { excess_bytes, ..Default::default() }.log_start(&objects);
     assert_eq!([size - 1, 2 * size + 1].map(by_size), [None, Some(Offset(30))]);
     objects[1].retained_from = NOW;
-    assert_eq!(
-        Retention { expired_before: Some(NOW), excess_bytes: 0 }.log_start(&objects),
-        Some(Offset(20))
-    );
+    assert_eq!(Expiry { expired_before: Some(NOW), excess_bytes: 0 }.log_start(&objects), Some(Offset(20)));
 }
 
 fn owner(generation: u32, name: &str, identity: Option<u64>) -> Owner {

@@ -7,8 +7,8 @@ use std::ops::Range;
 use futures::{FutureExt, StreamExt, TryStreamExt};
 use model::{LeaderEpoch, Offset, ProducerId};
 use remote::{
-    Entry, GroupOffset, Head, PartitionId, PointContent, PointTopic, RecoveryPoint, RemoteError,
-    RemoteErrorKind, keys,
+    GroupOffset, Head, PartitionId, PointContent, PointTopic, RecoveryPoint, RemoteError, RemoteErrorKind,
+    keys,
 };
 
 use crate::restored_log::LOG_HAS_CHANGED;
@@ -81,8 +81,8 @@ pub struct PartitionPlan {
     pub epoch: LeaderEpoch,
     /// The size of its records.
     pub size_bytes: u64,
-    /// Its first object, if that has records before the required end.
-    pub oldest: Option<Entry>,
+    /// The end of the objects that a tiered topic takes as they are. Later records are downloaded.
+    pub(crate) whole_end: Offset,
     /// Where a corrupt later object ends it.
     pub limit: Option<Offset>,
     /// Why it lacks records from after the base point.
@@ -254,10 +254,12 @@ impl Planner<'_> {
         let Some(log) = self.log(subject, end).await? else { return Ok(plan) };
         plan.offsets = log.head.log_start..log.end;
         plan.size_bytes = log.head.size_bytes();
+        plan.whole_end = log.end;
 
         if timeline.until.is_some() {
             let ending = log.ending(self.reader).await?;
             plan.size_bytes = ending.size_bytes;
+            plan.whole_end = ending.kept.end();
             plan.aborted = ending.aborted;
             plan.later_lack = log.shortfall;
         } else if end != RestoreEnd::AtPoint && subject.live.map(Head::end) > Some(log.end) {
@@ -273,8 +275,6 @@ impl Planner<'_> {
             plan.group_offset_max = log.end;
         }
 
-        let oldest = self.reader.object_at(&log.folder, &log.head, log.head.log_start).await?;
-        plan.oldest = oldest.filter(|oldest| oldest.start < plan.required_end || saved.is_lacking());
         plan.head = (self.check == Check::DryRun).then_some(log.head);
         Ok(plan)
     }

@@ -1,8 +1,13 @@
 //! What a dry run says about a topic, including what its retention would delete afterwards.
+//!
+//! Retention deletes whole objects of a tiered topic. Other records are downloaded into segments, which each replica may end
+//! after any batch. For those the result is the most that retention could delete, by the same rule as the hold.
 
 use controller::config::{EffectiveConfig, topic_settings};
+use model::retention::{Expiry, Span};
 use model::{Offset, TimestampMs};
-use remote::{Head, RemoteError, Retention, keys};
+use records::Batches;
+use remote::{Block, Entry, Head, RemoteError, keys};
 use wire::restore_topic_response::{PlannedAbort, PlannedPartition, TopicRestorePlan};
 
 use crate::{PartitionPlan, Reader, RestorePlan, TopicPlan};
@@ -30,11 +35,19 @@ impl RestorePlan {
             }
 
             if let Some(head) = &plan.head {
-                let folder = keys::partition(topic.saved.id, index as i32);
-                let (start, size_bytes) =
-                    expiring(reader, &folder, head, retention(config, plan.size_bytes, now)).await?;
-                partition.retained_start_offset = start.min(plan.offsets.end).0;
-                partition.expiring_bytes = size_bytes.min(plan.size_bytes) as i64;
+                let is_tiered = topic.saved.is_tiered && config.get(topic_settings::REMOTE_STORAGE_ENABLE);
+                let mut expiring = Expiring {
+                    reader,
+                    folder: keys::partition(topic.saved.id, index as i32),
+                    whole_end: if is_tiered { plan.whole_end } else { Offset(0) },
+                    now,
+                    expiry: config.retention().expiry(plan.size_bytes, now),
+                    start: head.log_start,
+                    size_bytes: 0,
+                };
+                expiring.add_objects(head).await?;
+                partition.retained_start_offset = expiring.start.min(plan.offsets.end).0;
+                partition.expiring_bytes = expiring.size_bytes.min(plan.size_bytes) as i64;
             }
             partitions.push(partition);
         }
@@ -69,34 +82,86 @@ fn planned_partition(plan: &PartitionPlan) -> PlannedPartition {
     }
 }
 
-fn retention(config: &EffectiveConfig, size_bytes: u64, now: TimestampMs) -> Retention {
-    if !config.get(topic_settings::CLEANUP_POLICY).iter().any(|policy| policy == "delete") {
-        return Retention::NONE;
-    }
-
-    let limit_ms = Some(config.get(topic_settings::RETENTION_MS)).filter(|ms| *ms >= 0);
-    Retention::new(limit_ms, config.get(topic_settings::RETENTION_BYTES).try_into().ok(), size_bytes, now)
+/// The oldest records of a partition, as far as they are known to be beyond the retention.
+struct Expiring<'a> {
+    reader: Reader<'a>,
+    folder: String,
+    /// Retention deletes the objects up to this offset only as a whole.
+    whole_end: Offset,
+    now: TimestampMs,
+    expiry: Expiry,
+    /// The first offset after the expiring records.
+    start: Offset,
+    size_bytes: u64,
 }
 
-/// The end and the size of the objects that are beyond the retention.
-async fn expiring(
-    reader: Reader<'_>,
-    folder: &str,
-    head: &Head,
-    mut retention: Retention,
-) -> Result<(Offset, u64), RemoteError> {
-    let mut start = head.log_start;
-    let mut size_bytes = 0;
-
-    while start < head.end() {
-        for object in reader.objects_around(folder, head, start).await? {
-            if retention.log_start(&[object]).is_none() {
-                return Ok((start, size_bytes));
+impl Expiring<'_> {
+    /// Adds everything that expires. Reads at most one footer and one block.
+    async fn add_objects(&mut self, head: &Head) -> Result<(), RemoteError> {
+        while self.expiry != Expiry::NONE && self.start < head.end() {
+            for object in self.reader.objects_around(&self.folder, head, self.start).await? {
+                if object.end <= self.whole_end {
+                    if !self.add(Span::from(&object)) {
+                        return Ok(());
+                    }
+                } else if !self.add(self.downloaded(object.end, object.data_bytes, object.max_timestamp)) {
+                    return self.add_blocks(&object).await;
+                }
             }
-            retention.excess_bytes = retention.excess_bytes.saturating_sub(object.data_bytes);
-            start = object.end;
-            size_bytes += object.data_bytes;
         }
+        Ok(())
     }
-    Ok((start, size_bytes))
+
+    /// Adds the beginning of an object that does not expire as a whole.
+    async fn add_blocks(&mut self, object: &Entry) -> Result<(), RemoteError> {
+        for block in self.reader.footer(&self.folder, object).await?.blocks {
+            if !self.add(self.downloaded(block.offsets.end, block.size_bytes(), block.max_timestamp)) {
+                return self.add_batches(object, &block).await;
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the beginning of a block that does not expire as a whole.
+    async fn add_batches(&mut self, object: &Entry, block: &Block) -> Result<(), RemoteError> {
+        let bytes = self.reader.block(&self.folder, object, block).await?;
+        let headers = Vec::from_iter(Batches::new(&bytes.batches).flatten().map(|batch| batch.header));
+
+        // A batch without a timestamp expires with the next one that has one.
+        for batches in headers.split_inclusive(|header| header.indexed_timestamp().0 >= 0) {
+            let next_timestamp = batches[batches.len() - 1].indexed_timestamp();
+            for header in batches {
+                if !self.add(self.downloaded(
+                    header.next_offset(),
+                    header.size_bytes() as u64,
+                    next_timestamp,
+                )) {
+                    return Ok(());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Batches in a new segment. Without a timestamp, they are as old as the segment's file.
+    fn downloaded(&self, end: Offset, size_bytes: u64, max_timestamp: TimestampMs) -> Span {
+        let retained_from = if max_timestamp.0 < 0 { self.now } else { max_timestamp };
+        Span { end, size_bytes, retained_from }
+    }
+
+    /// Adds the next span, unless retention keeps it. Returns whether a later one can expire.
+    fn add(&mut self, span: Span) -> bool {
+        // An object may begin before the log start offset.
+        if span.end <= self.start {
+            self.expiry.remove(span.size_bytes);
+            return true;
+        }
+        if !self.expiry.deletes(span) {
+            return false;
+        }
+
+        self.start = span.end;
+        self.size_bytes += span.size_bytes;
+        true
+    }
 }

@@ -3,18 +3,10 @@
 use std::fmt;
 use std::sync::Arc;
 
+pub use model::retention::CleanupPolicy;
 use records::{BatchHeader, Compression, TimestampType};
 
 use crate::memory::LogMemory;
-
-/// `cleanup.policy`. With neither flag, records are kept forever.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct CleanupPolicy {
-    /// `delete`: old segments are deleted by time and size.
-    pub delete: bool,
-    /// `compact`: records need keys; the newest of each key is kept.
-    pub compact: bool,
-}
 
 /// `compression.type` other than `producer`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

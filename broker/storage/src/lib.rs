@@ -76,7 +76,7 @@ pub use leader_epochs::LeaderEpochs;
 pub use log::{
     AppendInfo, Dirtiness, EpochBump, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice,
     Relocation, RemoteHistory, Removal, SegmentList, TransactionCheck, Uploaded, VerificationGuard, locate,
-    producers_at, segments_without_files,
+    oldest_span, producers_at, segments_without_files,
 };
 pub use log_dir::{
     LogDir, LogDirContents, LogDirError, PartitionDir, PartitionDirState, RetireError,

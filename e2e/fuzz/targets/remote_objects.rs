@@ -6,11 +6,11 @@
 
 use libfuzzer_sys::fuzz_target;
 use model::Offset;
+use model::retention::Expiry;
 use ottla_fuzz::seeds::{self, POINT_NAME, REMOTE_SEPARATOR};
 use remote::{
     DeletionMark, Footer, GroupOffset, Head, ManifestName, Owner, Page, Pins, PointChoice, PointItem,
-    PointTopic, RecoveryPoint, Retention, SavedRecord, containing, continued, decode_items, encode_items,
-    keys,
+    PointTopic, RecoveryPoint, SavedRecord, containing, continued, decode_items, encode_items, keys,
 };
 
 fn next_part(input: &mut &[u8]) -> Vec<u8> {
@@ -85,7 +85,7 @@ fn check(mut input: &[u8]) {
 
     assert_eq!(head.encode().expect("what was read can be written"), first);
     assert!(head.divergence(&head.epochs, Offset(0)..head.end()) < Some(head.end()));
-    let everything = Retention { expired_before: None, excess_bytes: head.size_bytes() };
+    let everything = Expiry { expired_before: None, excess_bytes: head.size_bytes() };
     assert_eq!(everything.log_start(&head.objects), head.objects.last().map(|last| last.end));
 
     for entry in head.entries().take(8) {

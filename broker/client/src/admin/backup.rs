@@ -7,7 +7,7 @@ use model::TimestampMs;
 use wire::describe_remote_storage_response::{DescribedBackup, DescribedRestore};
 
 use super::remote::problem;
-use crate::{BucketState, RemoteProblem, RemoteStorage, TopicRestoreState};
+use crate::{BucketState, RemoteProblem, RemoteStorage, RetentionHold, TopicRestoreState};
 
 const PHASES: [&str; 4] = ["Verifying", "Metadata", "Records", "Complete"];
 /// The least age at which a point is overdue, however short the interval is.
@@ -89,6 +89,8 @@ pub struct Recovery {
     pub has_started_empty: bool,
     /// The topics that a restore of their own has created, or is creating.
     pub topic_restores: Vec<TopicRestoreState>,
+    /// The restored topics whose retention is held.
+    pub retention_holds: Vec<RetentionHold>,
 }
 
 fn point(name: String, time_ms: i64) -> Option<NamedPoint> {
@@ -205,6 +207,7 @@ impl Recovery {
             is_drill: buckets.iter().any(|it| it.is_drill),
             has_started_empty: buckets.iter().any(|it| it.has_started_empty),
             topic_restores: TopicRestoreState::from_buckets(&buckets),
+            retention_holds: RetentionHold::from_buckets(&buckets),
         })
     }
 

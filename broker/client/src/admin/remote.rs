@@ -9,7 +9,7 @@ use wire::DescribeRemoteStorageRequest;
 use wire::describe_remote_storage_response::DescribedRemoteReplica;
 
 use crate::client::Route;
-use crate::{BackupState, Client, ClientError, RestoreState, TopicRestoreState};
+use crate::{BackupState, Client, ClientError, RestoreState, RetentionHold, TopicRestoreState};
 
 /// A broker returns up to 1,000 replicas on each.
 const PAGE_COUNT_MAX: usize = 1000;
@@ -74,6 +74,8 @@ pub struct BucketState {
     pub has_started_empty: bool,
     /// The topics that a restore of their own has created, or is creating.
     pub topic_restores: Vec<TopicRestoreState>,
+    /// The restored topics whose retention is held.
+    pub retention_holds: Vec<RetentionHold>,
 }
 
 /// Why records cannot be uploaded or read.
@@ -168,6 +170,11 @@ impl<E: Env> Client<E> {
                 restore: page.restore.map(RestoreState::from_described),
                 is_drill,
                 has_started_empty: page.has_started_empty,
+                retention_holds: page
+                    .retention_holds
+                    .into_iter()
+                    .map(RetentionHold::from_described)
+                    .collect(),
                 topic_restores: page
                     .topic_restores
                     .into_iter()

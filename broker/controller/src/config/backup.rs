@@ -1,8 +1,11 @@
 //! What the configuration says about the backup: whether it is on, which topics it has, and whose retention is held.
 
-use image::retention_hold_key;
+use std::time::Duration;
 
-use super::{NodeConfigs, broker_settings, topic_settings};
+use image::retention_hold_key;
+use model::retention::{self, CleanupPolicy, Retention};
+
+use super::{EffectiveConfig, NodeConfigs, broker_settings, topic_settings};
 use crate::{IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE};
 
 impl NodeConfigs<'_> {
@@ -38,24 +41,43 @@ impl NodeConfigs<'_> {
         self.broker_value(broker_settings::OTTLA_REMOTE_BACKUP_EXCLUDE_TOPICS)
     }
 
-    /// Whether a topic's retention deletes records that need this `retention.ms` and `retention.bytes`.
-    pub fn retains_less_than(&self, topic: &str, needed_ms: i64, needed_bytes: i64) -> bool {
-        let policies = self.topic_value(topic, topic_settings::CLEANUP_POLICY);
-        if !policies.iter().any(|policy| policy == "delete") {
-            return false;
-        }
-
-        // A negative value is no limit.
-        (0..needed_ms).contains(&self.topic_value(topic, topic_settings::RETENTION_MS))
-            || (0..needed_bytes).contains(&self.topic_value(topic, topic_settings::RETENTION_BYTES))
+    /// The retention that a topic's configs give it on this node, whether or not it is held.
+    pub fn retention(&self, topic: &str) -> Retention {
+        Retention::from_configs(
+            CleanupPolicy::from_names(self.topic_value(topic, topic_settings::CLEANUP_POLICY)),
+            self.topic_value(topic, topic_settings::RETENTION_MS),
+            self.topic_value(topic, topic_settings::RETENTION_BYTES),
+        )
     }
 
-    /// Whether a restore has suspended this topic's retention, which would still delete the restored records.
+    /// Whether a restore has suspended this topic's retention. No config lifts a hold here: only the backup's coordinator
+    /// can find out whether a limit keeps the records, and it then removes the hold.
     pub fn is_retention_held(&self, topic: &str) -> bool {
-        let hold = self.image.topic(topic).and_then(|it| self.image.backup_text(&retention_hold_key(it.id)));
-        let Some((ms, bytes)) = hold.and_then(|hold| hold.split_once(',')) else { return false };
+        let topic = self.image.topic(topic);
+        topic.is_some_and(|topic| self.image.backup_text(&retention_hold_key(topic.id)).is_some())
+    }
 
-        self.retains_less_than(topic, ms.parse().unwrap_or(i64::MAX), bytes.parse().unwrap_or(i64::MAX))
+    /// After how long a retention hold ends by itself; `None` if it never does. Any broker may become the backup's
+    /// coordinator, so the longest value counts.
+    pub fn retention_hold_duration(&self) -> Option<Duration> {
+        let mut longest_ms = 0;
+        for &node in self.image.cluster.brokers.keys().chain([&self.node]) {
+            let configs = NodeConfigs { node, ..*self };
+            let value = configs.broker_value(broker_settings::OTTLA_REMOTE_RESTORE_RETENTION_HOLD_MS);
+            longest_ms = longest_ms.max(retention::limit(value)?);
+        }
+        Some(Duration::from_millis(longest_ms.unsigned_abs()))
+    }
+}
+
+impl EffectiveConfig {
+    /// The retention of a topic with this config.
+    pub fn retention(&self) -> Retention {
+        Retention::from_configs(
+            CleanupPolicy::from_names(self.get(topic_settings::CLEANUP_POLICY)),
+            self.get(topic_settings::RETENTION_MS),
+            self.get(topic_settings::RETENTION_BYTES),
+        )
     }
 }
 

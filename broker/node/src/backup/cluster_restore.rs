@@ -139,8 +139,8 @@ impl<E: Env> Backup<E> {
             self.node.env.sleep(DUTY_INTERVAL).await;
         }
 
-        let holds = source.topics.iter().filter_map(|it| self.needed_hold(it, &it.saved.name, it.saved.id));
-        let holds = Vec::from_iter(holds);
+        let holds =
+            self.needed_holds(&Vec::from_iter(source.topics.iter().map(|topic| topic.saved.id))).await;
         self.send_values(Some(Records), holds).await?;
         self.store_in(Some(Records), &[(BackupKey::RestorePhase, Complete.name().to_owned())]).await
     }

@@ -61,7 +61,6 @@ impl<E: Env> Backup<E> {
                 self.has_deletions.notified(),
             )
             .await;
-            self.remove_ended_holds().await;
             if self.remote.ownership.owned_generation().is_none() {
                 continue;
             }

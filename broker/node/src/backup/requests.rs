@@ -134,6 +134,7 @@ impl<E: Env> Backup<E> {
         for chunk in positions.chunks(REQUEST_ITEM_COUNT) {
             let request = CheckBackupPartitionsRequest {
                 is_restore: all.is_restore,
+                measures_oldest: all.measures_oldest,
                 point: all.point.clone(),
                 partitions: chunk.iter().map(|position| all.partitions[*position].clone()).collect(),
             };
@@ -160,6 +161,9 @@ impl<E: Env> Backup<E> {
     ) -> Result<Vec<CheckedBackupPartition>, String> {
         if leader == NodeId::NONE {
             return Err("it has no leader; start its brokers".to_owned());
+        }
+        if leader == self.node.config.node_id && request.measures_oldest {
+            return Ok(self.measure_partitions(&request).await.partitions);
         }
         if leader == self.node.config.node_id {
             return Ok(self.check_partitions(&request).partitions);

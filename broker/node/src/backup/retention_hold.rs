@@ -1,49 +1,91 @@
 //! Keeps a restored topic's retention from deleting what the restore has just brought back.
 //!
 //! A point's records may be older than their retention by now, and with later records a log may exceed a size limit that
-//! had been lifted. No retention applies during a restore. At its end, each topic that would lose records at once gets a
-//! *hold*, which suspends its retention until that is raised enough, or an administrator releases it.
+//! had been lifted. No retention applies during a restore. At its end, each topic that could lose records at once gets a
+//! *hold*: a key in the metadata, which suspends its retention on every broker. The coordinator removes the key when
+//!
+//! - the topic's retention keeps all its records at their present age and size,
+//! - an administrator releases it, or
+//! - it is older than `ottla.remote.restore.retention.hold.ms`, if that is set.
+//!
+//! No estimate is stored, because records age and logs grow. Each decision has the leaders [`measure`] their logs instead,
+//! and a topic that could not be measured is held.
 
-use controller::config::{EffectiveConfig, topic_settings};
+mod measure;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use controller::config::NodeConfigs;
 use env::Env;
-use image::{MetadataImage, retention_hold_key};
-use model::{TimestampMs, Uuid};
-use remote::NeededRetention;
-use restore::TopicPlan;
+use image::{BackupKey, MetadataImage, RETENTION_HOLD_VALUE, retention_hold_key, retention_hold_start_key};
+use model::retention::Retention;
+use model::{Instant, TimestampMs, Uuid};
+use restore::listed;
+use wire::describe_remote_storage_response::DescribedRetentionHold;
 
 use super::manage::refused;
-use super::{Backup, Problem};
+use super::{Backup, DUTY_INTERVAL, Problem};
+use measure::{Subject, Verdict};
+
+/// How often the holds are reviewed while no config changes.
+const REVIEW_INTERVAL: Duration = Duration::from_secs(5);
+/// How often a topic whose retention is too short is measured again. Compaction or DeleteRecords may have removed its old
+/// records, or its leader may have restarted with another default.
+const MEASUREMENT_INTERVAL: Duration = Duration::from_mins(5);
+
+/// The last measurement of a topic that has stayed held.
+struct Measurement {
+    retention: Retention,
+    next_at: Instant,
+}
 
 impl<E: Env> Backup<E> {
-    /// The key and the value of the hold that a topic needs, if it is restored under this name and id.
-    pub(super) fn needed_hold(&self, topic: &TopicPlan, name: &str, id: Uuid) -> Option<(String, String)> {
+    /// The values of the backup's state that hold those of these restored topics that could lose records at once.
+    pub(super) async fn needed_holds(&self, topics: &[Uuid]) -> Vec<(String, String)> {
         let image = self.metadata.image();
-        let configs = self.node.configs(&image);
+        let since = self.hold_start(&image);
+        let subjects = Vec::from_iter(topics.iter().filter_map(|id| self.subject(&image, *id, since)));
 
-        let NeededRetention { ms, bytes } =
-            needed_retention(topic, &configs.topic(name), self.node.env.wall_clock());
-        if !configs.retains_less_than(name, ms, bytes) {
-            return None;
+        let mut values = Vec::new();
+        for (subject, verdict) in subjects.iter().zip(self.judge(&image, &subjects).await) {
+            match verdict {
+                Verdict::Keeps => continue,
+                Verdict::Deletes { needed } => tracing::warn!(
+                    topic = subject.name,
+                    needed_retention_ms = needed.ms,
+                    needed_retention_bytes = needed.bytes,
+                    "holding a restored topic's retention, because it would delete records of the recovery point at \
+                     once; raise the retention, or let it apply with `ottla backups release`"
+                ),
+                Verdict::Unknown => tracing::warn!(
+                    topic = subject.name,
+                    "holding a restored topic's retention until its leaders confirm that it keeps the restored records"
+                ),
+            }
+            values.push((retention_hold_start_key(subject.id), since.to_string()));
+            values.push((retention_hold_key(subject.id), RETENTION_HOLD_VALUE.to_owned()));
         }
-
-        tracing::warn!(
-            topic = name,
-            needed_retention_ms = ms,
-            needed_retention_bytes = bytes,
-            "holding a restored topic's retention, because it would delete records of the recovery point at once; \
-             raise the retention, or let it apply with `ottla backups release`"
-        );
-        Some((retention_hold_key(id), format!("{ms},{bytes}")))
+        values
     }
 
-    /// The names and ids of the topics whose retention is held, in order.
-    pub(super) fn held_topics(&self, image: &MetadataImage) -> Vec<(String, Uuid)> {
-        let topics =
-            image.retention_holds().filter_map(|id| Some((image.topic_by_id(id)?.name.to_string(), id)));
-        let mut held =
-            Vec::from_iter(topics.filter(|(name, _)| self.node.configs(image).is_retention_held(name)));
-        held.sort();
-        held
+    /// The topics whose retention is held, by name.
+    pub(crate) fn retention_holds(&self, image: &MetadataImage) -> Vec<DescribedRetentionHold> {
+        let duration = self.node.configs(image).retention_hold_duration();
+
+        let mut holds = Vec::new();
+        for topic in image.retention_holds().filter_map(|id| image.topic_by_id(id)) {
+            let since = image.retention_hold_start(topic.id);
+            let until = since.zip(duration).map(|(since, duration)| hold_end(since, duration));
+            holds.push(DescribedRetentionHold {
+                topic: topic.name.to_string(),
+                topic_id: topic.id,
+                since_ms: since.unwrap_or(TimestampMs::NONE).0,
+                until_ms: until.unwrap_or(TimestampMs::NONE).0,
+            });
+        }
+        holds.sort_by(|one, other| one.topic.cmp(&other.topic));
+        holds
     }
 
     /// Releases these topics, or all if there are none. Returns those that were held.
@@ -54,11 +96,10 @@ impl<E: Env> Backup<E> {
             return Err(refused(message));
         }
 
-        let selected = self
-            .held_topics(&image)
-            .into_iter()
-            .filter(|(name, _)| topics.is_empty() || topics.contains(name));
-        let (names, ids): (Vec<String>, Vec<Uuid>) = selected.unzip();
+        let mut selected = self.retention_holds(&image);
+        selected.retain(|hold| topics.is_empty() || topics.contains(&hold.topic));
+        let (names, ids): (Vec<String>, Vec<Uuid>) =
+            selected.into_iter().map(|hold| (hold.topic, hold.topic_id)).unzip();
         self.remove_holds(&ids).await?;
 
         for name in &names {
@@ -67,41 +108,174 @@ impl<E: Env> Backup<E> {
         Ok(names)
     }
 
-    /// Removes the holds without an effect, so that none returns if its retention is lowered later.
-    pub(super) async fn remove_ended_holds(&self) {
-        let image = self.metadata.image();
-        let is_held = |id| {
-            image
-                .topic_by_id(id)
-                .is_some_and(|topic| self.node.configs(&image).is_retention_held(&topic.name))
-        };
-        let ended = Vec::from_iter(image.retention_holds().filter(|id| !is_held(*id)));
+    /// Ends the holds that are no longer needed, or whose time is over.
+    pub(super) async fn retention_hold_loop(&self) {
+        let mut measurements = BTreeMap::new();
+        loop {
+            let image = self.metadata.image();
+            if let Err(problem) = self.review_holds(&image, &mut measurements).await {
+                tracing::debug!(error = problem.detail, "failed to update retention holds; retrying");
+            }
 
-        if let Err(problem) = self.remove_holds(&ended).await {
-            tracing::debug!(error = problem.detail, "failed to remove retention holds; retrying");
+            let configs = image.configs.clone();
+            drop(image);
+            let next_at = self.node.env.now() + REVIEW_INTERVAL;
+            self.node.env.sleep(DUTY_INTERVAL).await;
+            self.wait_until(|| {
+                self.node.env.now() >= next_at || !self.metadata.image().configs.ptr_eq(&configs)
+            })
+            .await;
         }
+    }
+
+    async fn review_holds(
+        &self,
+        image: &MetadataImage,
+        measurements: &mut BTreeMap<Uuid, Measurement>,
+    ) -> Result<(), Problem> {
+        let is_held = |id: &Uuid| image.backup_text(&retention_hold_key(*id)).is_some();
+        measurements.retain(|id, _| is_held(id));
+        let duration = self.node.configs(image).retention_hold_duration();
+
+        // A coordinator of 0.4.0 removes a hold without its start.
+        let mut ended = Vec::from_iter(image.retention_hold_starts().filter(|id| !is_held(id)));
+        let mut timed_out = Vec::new();
+        let mut starts = Vec::new();
+        let mut due = Vec::new();
+
+        for id in image.retention_holds() {
+            // The start of a hold of 0.4.0 is unknown. Counted from now, it cannot end early.
+            let stored_start = image.retention_hold_start(id);
+            let since = stored_start.unwrap_or_else(|| self.hold_start(image));
+            let Some(subject) = self.subject(image, id, since) else {
+                ended.push(id);
+                continue;
+            };
+
+            let is_current = |last: &Measurement| {
+                last.retention == subject.retention && self.node.env.now() < last.next_at
+            };
+            if stored_start.is_none() {
+                starts.push((retention_hold_start_key(id), since.to_string()));
+            } else if duration.is_some_and(|duration| self.has_hold_time_passed(since, duration)) {
+                ended.push(id);
+                timed_out.push(subject.name);
+            } else if !measurements.get(&id).is_some_and(is_current) {
+                due.push(subject);
+            }
+        }
+
+        self.send_values(image.restore_phase(), starts).await?;
+        self.remove_holds(&ended).await?;
+        for topic in timed_out {
+            tracing::warn!(
+                topic,
+                "the retention hold of a restored topic has ended after ottla.remote.restore.retention.hold.ms; deleting \
+                 its expired records"
+            );
+        }
+        self.end_needless_holds(image, &due, measurements).await
+    }
+
+    /// Measures these topics, and ends the holds of those whose retention keeps their records.
+    async fn end_needless_holds(
+        &self,
+        image: &MetadataImage,
+        subjects: &[Subject<'_>],
+        measurements: &mut BTreeMap<Uuid, Measurement>,
+    ) -> Result<(), Problem> {
+        let verdicts = self.judge(image, subjects).await;
+        let latest = self.metadata.image();
+
+        let mut needless = Vec::new();
+        for (subject, verdict) in subjects.iter().zip(verdicts) {
+            let pause = match verdict {
+                Verdict::Keeps => {
+                    // The retention may have been lowered again while the leaders responded.
+                    if self.shortest_retention(&latest, subject.id) == Some(subject.retention) {
+                        needless.push(subject);
+                    }
+                    continue;
+                }
+                Verdict::Deletes { needed } => {
+                    if measurements.get(&subject.id).is_some_and(|last| last.retention != subject.retention) {
+                        tracing::info!(
+                            topic = subject.name,
+                            needed_retention_ms = needed.ms,
+                            needed_retention_bytes = needed.bytes,
+                            "a restored topic's retention stays held, because its new value would delete records too"
+                        );
+                    }
+                    MEASUREMENT_INTERVAL
+                }
+                Verdict::Unknown => REVIEW_INTERVAL,
+            };
+            let next_at = self.node.env.now() + pause;
+            measurements.insert(subject.id, Measurement { retention: subject.retention, next_at });
+        }
+
+        self.remove_holds(&Vec::from_iter(needless.iter().map(|subject| subject.id))).await?;
+        for subject in needless {
+            tracing::info!(
+                topic = subject.name,
+                "ended the retention hold of a restored topic, because its retention keeps all its records"
+            );
+        }
+        Ok(())
+    }
+
+    /// `None` if the topic is deleted.
+    fn subject<'a>(&self, image: &'a MetadataImage, id: Uuid, since: TimestampMs) -> Option<Subject<'a>> {
+        let retention = self.shortest_retention(image, id)?;
+        let name = &image.topic_by_id(id)?.name;
+        Some(Subject { id, name, retention, since })
+    }
+
+    /// The shortest retention that a broker gives a topic, since each has its own defaults and may get a replica.
+    fn shortest_retention(&self, image: &MetadataImage, id: Uuid) -> Option<Retention> {
+        let name = &image.topic_by_id(id)?.name;
+        let own = self.node.configs(image);
+
+        let retentions =
+            image.cluster.brokers.keys().map(|&node| NodeConfigs { node, ..own }.retention(name));
+        Some(retentions.fold(own.retention(name), Retention::shortest))
+    }
+
+    /// The start of a hold that begins now. A clock that is behind would shorten the hold, so it is not before any point.
+    fn hold_start(&self, image: &MetadataImage) -> TimestampMs {
+        let point_times =
+            [BackupKey::PointTime, BackupKey::RestorePointTime].map(|key| image.backup_value(key));
+        point_times.into_iter().flatten().map(TimestampMs).fold(self.node.env.wall_clock(), TimestampMs::max)
+    }
+
+    /// A wall clock that has stepped forward must not end a hold.
+    fn has_hold_time_passed(&self, since: TimestampMs, duration: Duration) -> bool {
+        self.node.expiry_time(duration) >= hold_end(since, duration)
     }
 
     async fn remove_holds(&self, topics: &[Uuid]) -> Result<(), Problem> {
         let Some(last) = topics.last() else { return Ok(()) };
 
-        let removals = topics.iter().map(|id| (retention_hold_key(*id), String::new()));
+        let keys = topics.iter().flat_map(|id| [retention_hold_key(*id), retention_hold_start_key(*id)]);
         let phase = self.metadata.image().restore_phase();
-        self.send_values(phase, removals.collect()).await?;
+        self.send_values(phase, keys.map(|key| (key, String::new())).collect()).await?;
         self.await_metadata(|image| image.backup_text(&retention_hold_key(*last)).is_none()).await
+    }
+
+    /// The sentence of a status about these held topics.
+    pub(super) fn hold_warning(&self, image: &MetadataImage, topics: &[String]) -> String {
+        let by_time = match self.node.configs(image).retention_hold_duration() {
+            Some(duration) => format!(", and for at most {} s from their restore", duration.as_secs()),
+            None => String::new(),
+        };
+        format!(
+            "retention is held for {}, because it would delete restored records at once. These topics grow until you \
+             raise their retention enough to keep those records, or run `ottla backups release`{by_time}",
+            listed(topics)
+        )
     }
 }
 
-fn needed_retention(topic: &TopicPlan, config: &EffectiveConfig, now: TimestampMs) -> NeededRetention {
-    let segment_bytes = config.get(topic_settings::SEGMENT_BYTES).unsigned_abs().into();
-
-    let needs = topic.partitions.iter().filter_map(|partition| {
-        let oldest = partition.oldest.as_ref()?;
-        Some(if topic.saved.is_tiered {
-            NeededRetention::for_objects(oldest, partition.size_bytes, now)
-        } else {
-            NeededRetention::for_segments(oldest, partition.size_bytes, segment_bytes, now)
-        })
-    });
-    needs.fold(NeededRetention::default(), NeededRetention::max)
+fn hold_end(since: TimestampMs, duration: Duration) -> TimestampMs {
+    TimestampMs(since.0.saturating_add(i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)))
 }

@@ -175,8 +175,9 @@ impl<E: Env> Backup<E> {
             }
         }
 
-        let held = Vec::from_iter(self.held_topics(&image).into_iter().map(|(name, _)| name));
-        let mut warnings = restore_warnings(&image, &held);
+        let held = Vec::from_iter(self.retention_holds(&image).into_iter().map(|hold| hold.topic));
+        let mut warnings = Vec::from_iter((!held.is_empty()).then(|| self.hold_warning(&image, &held)));
+        warnings.extend(restore_warnings(&image));
         if self.remote.ownership.is_drill() {
             warnings.extend(superseded_warning(&image));
         }
@@ -200,20 +201,8 @@ fn lack(image: &MetadataImage) -> Option<(i32, &str)> {
     Some((count.parse().ok()?, example))
 }
 
-pub(super) fn hold_warning(held_topics: &[String]) -> String {
-    format!(
-        "retention is held for {}, because it would delete restored records at once. These topics grow until you \
-         raise their retention enough to keep those records, or run `ottla backups release`",
-        listed(held_topics)
-    )
-}
-
-fn restore_warnings(image: &MetadataImage, held_topics: &[String]) -> Vec<String> {
+fn restore_warnings(image: &MetadataImage) -> Vec<String> {
     let mut sentences = Vec::new();
-    if !held_topics.is_empty() {
-        sentences.push(hold_warning(held_topics));
-    }
-
     sentences.extend(image.backup_value(BackupKey::RestoreWarning));
     // A restore by 0.3.0 has stored only this number.
     sentences.extend(image.backup_value(BackupKey::RestoreTruncated).map(truncation_warning));

@@ -26,7 +26,7 @@ use wire::describe_remote_storage_response::DescribedTopicRestore;
 use super::cluster_restore::{BACKOFF_MAX, BACKOFF_MIN};
 use super::progress::{Progress, Tracked};
 use super::source::log_shortfalls;
-use super::status::{fields, hold_warning, shortened};
+use super::status::{fields, shortened};
 use super::{Backup, DUTY_INTERVAL, Duty, Problem};
 use crate::remote::{RemoteErrorKind, topic_restore_end};
 
@@ -134,7 +134,8 @@ impl<E: Env> Backup<E> {
         // A leader may have failed meanwhile.
         self.await_partitions(&mut tracked, show).await;
 
-        let hold = self.needed_hold(topic, name, id).map(|(key, value)| BackupStateValue { key, value });
+        let hold =
+            self.needed_holds(&[id]).await.into_iter().map(|(key, value)| BackupStateValue { key, value });
         let complete = TopicRestore { phase: Complete, groups: Vec::new(), ..restore };
         self.store_topic_restore(Records.name(), &complete, Vec::from_iter(hold)).await
     }
@@ -267,7 +268,7 @@ impl<E: Env> Backup<E> {
         let is_retention_held = self.node.configs(image).is_retention_held(&topic.name);
 
         let mut sentences =
-            Vec::from_iter(is_retention_held.then(|| hold_warning(&[topic.name.to_string()])));
+            Vec::from_iter(is_retention_held.then(|| self.hold_warning(image, &[topic.name.to_string()])));
         sentences.extend(Some(restore.warning).filter(|warning| !warning.is_empty()));
 
         let mut status = DescribedTopicRestore {

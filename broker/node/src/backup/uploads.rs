@@ -72,6 +72,7 @@ impl<E: Env> Backup<E> {
             deleted.extend(gone.map(|partition| partition.request.topic_id));
 
             let request = CheckBackupPartitionsRequest {
+                measures_oldest: false,
                 is_restore: false,
                 point: if draft.is_immutable { draft.point.name.clone() } else { String::new() },
                 partitions: awaited.iter().map(|partition| partition.request.clone()).collect(),

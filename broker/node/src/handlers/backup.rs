@@ -82,6 +82,7 @@ pub(crate) async fn check_partitions<E: Env>(
 ) -> CheckBackupPartitionsResponse {
     require_node_listener!(call, CheckBackupPartitionsResponse);
     match parts.backup {
+        Some(backup) if request.measures_oldest => backup.measure_partitions(&request).await,
         Some(backup) => backup.check_partitions(&request),
         None => failed!(CheckBackupPartitionsResponse, ErrorCode::InvalidRequest, NO_BUCKET),
     }

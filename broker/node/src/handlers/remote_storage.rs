@@ -37,6 +37,9 @@ pub(crate) async fn describe<E: Env>(
         let may_describe = |topic: &str| {
             access.as_ref().is_none_or(|it| it.has_on_cluster(Alter) || it.reveals(Describe, Topic, topic))
         };
+        response.retention_holds =
+            backup.as_ref().map(|it| it.retention_holds(&call.image())).unwrap_or_default();
+        response.retention_holds.retain(|it| may_describe(&it.topic));
         response.topic_restores = backup.map(|it| it.topic_restore_statuses()).unwrap_or_default();
         response.topic_restores.retain(|it| may_describe(&it.topic) && may_describe(&it.source));
 

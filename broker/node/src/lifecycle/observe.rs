@@ -95,6 +95,8 @@ pub struct NodeView {
     pub restore: Option<DescribedRestore>,
     /// The restores of single topics, including complete ones.
     pub topic_restores: Vec<wire::describe_remote_storage_response::DescribedTopicRestore>,
+    /// The restored topics whose retention is held.
+    pub retention_holds: Vec<wire::describe_remote_storage_response::DescribedRetentionHold>,
     /// The log directories, in order.
     pub log_dirs: Vec<LogDirView>,
     /// The name and partition count of each topic in the cluster.
@@ -313,6 +315,7 @@ impl<E: Env> Node<E> {
             backup: backup.map(|it| it.backup_status()),
             restore: backup.and_then(|it| it.restore_status()),
             topic_restores: backup.map(|it| it.topic_restore_statuses()).unwrap_or_default(),
+            retention_holds: backup.map(|it| it.retention_holds(&image)).unwrap_or_default(),
             remote: remote.map(|remote| {
                 let replicas = self.logs.table.all().into_iter();
                 (

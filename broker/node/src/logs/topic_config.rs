@@ -7,6 +7,7 @@ use std::time::Duration;
 use controller::config::{EffectiveConfig, broker_settings, topic_settings};
 use env::Env;
 use image::MetadataImage;
+use model::retention::limit;
 use records::{Compression, TimestampType};
 use storage::{
     BrokerCompression, CleanupPolicy, CopyDelay, LogConfig, LogMemory, ProduceValidation, Tiering,
@@ -67,8 +68,6 @@ fn log_config(
     memory: LogMemory,
     mirror_link: &str,
 ) -> LogConfig {
-    let policies = topic.get(topic_settings::CLEANUP_POLICY);
-    let unlimited = |value: i64| (value >= 0).then_some(value);
     LogConfig {
         segment_bytes: match topic.get(topic_settings::INTERNAL_SEGMENT_BYTES) {
             Some(bytes @ 1..) => bytes.unsigned_abs(),
@@ -78,12 +77,9 @@ fn log_config(
         segment_jitter_ms: topic.get(topic_settings::SEGMENT_JITTER_MS),
         segment_index_bytes: topic.get(topic_settings::SEGMENT_INDEX_BYTES).max(0) as u32,
         index_interval_bytes: topic.get(topic_settings::INDEX_INTERVAL_BYTES).max(0) as u32,
-        retention_ms: unlimited(topic.get(topic_settings::RETENTION_MS)),
-        retention_bytes: unlimited(topic.get(topic_settings::RETENTION_BYTES)).map(|bytes| bytes as u64),
-        cleanup_policy: CleanupPolicy {
-            delete: policies.iter().any(|policy| policy == "delete"),
-            compact: policies.iter().any(|policy| policy == "compact"),
-        },
+        retention_ms: limit(topic.get(topic_settings::RETENTION_MS)),
+        retention_bytes: limit(topic.get(topic_settings::RETENTION_BYTES)).map(i64::unsigned_abs),
+        cleanup_policy: CleanupPolicy::from_names(topic.get(topic_settings::CLEANUP_POLICY)),
         cleanable_ratio_min: topic.get(topic_settings::MIN_CLEANABLE_DIRTY_RATIO),
         compaction_lag_min_ms: topic.get(topic_settings::MIN_COMPACTION_LAG_MS),
         compaction_lag_max_ms: topic.get(topic_settings::MAX_COMPACTION_LAG_MS),
@@ -118,7 +114,7 @@ fn tiering(topic: &EffectiveConfig) -> Tiering {
     // -2 means the total retention, which also limits any other value.
     let local = |local, total| {
         let limits: [i64; 2] = [topic.get(local), topic.get(total)];
-        limits.into_iter().filter(|limit| *limit >= 0).min()
+        limits.into_iter().filter_map(limit).min()
     };
     let interval =
         Duration::from_millis(topic.get(topic_settings::OTTLA_REMOTE_UPLOAD_INTERVAL_MS).unsigned_abs());

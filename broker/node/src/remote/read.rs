@@ -8,6 +8,7 @@ mod blocks;
 mod downloads;
 mod fetch;
 mod log_shape;
+mod oldest;
 mod origin;
 mod read_ahead;
 mod time_lookup;

@@ -3,6 +3,7 @@
 mod backup;
 mod copy_delay;
 mod costs;
+mod holds;
 mod losses;
 mod lost_segments;
 mod mishaps;

@@ -207,7 +207,7 @@ fn config_findings(rule: &ConfigRule, topic: &Topic) -> Vec<Finding> {
 
 fn number(key: &str, value: &str) -> Option<i128> {
     let number: i64 = value.trim().parse().ok()?;
-    if number < 0 && RETENTION_KEYS.contains(&key) {
+    if RETENTION_KEYS.contains(&key) && model::retention::limit(number).is_none() {
         return Some(UNLIMITED);
     }
     Some(number.into())

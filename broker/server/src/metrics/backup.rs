@@ -2,6 +2,7 @@
 
 use ::process::metrics::Text;
 use node::NodeView;
+use wire::describe_remote_storage_response::DescribedRetentionHold;
 
 /// Whether the cluster was restored and only reads the bucket.
 pub(super) fn is_drill(view: &NodeView) -> bool {
@@ -10,6 +11,7 @@ pub(super) fn is_drill(view: &NodeView) -> bool {
 
 pub(super) fn write(text: &mut Text, view: &NodeView) {
     write_topic_restores(text, view);
+    write_retention_holds(text, view);
 
     let mut gauge = |name: &str, help: &str, value: i64| {
         if value >= 0 {
@@ -18,12 +20,8 @@ pub(super) fn write(text: &mut Text, view: &NodeView) {
     };
 
     if view.restore.is_some() || !view.topic_restores.is_empty() {
-        // The count of a restored cluster includes the topics that were restored later.
-        let of_topics = view.topic_restores.iter().filter(|it| it.is_retention_held).count() as i64;
-        let held_count = view.restore.as_ref().map_or(of_topics, |restore| restore.held_topic_count.into());
-
         let help = "Restored topics whose retention is held, because it would delete records at once.";
-        gauge("ottla_restore_held_topics", help, held_count);
+        gauge("ottla_restore_held_topics", help, view.retention_holds.len() as i64);
     }
 
     if let Some(restore) = view.restore.as_ref().filter(|it| it.phase != "Complete") {
@@ -71,6 +69,33 @@ pub(super) fn write(text: &mut Text, view: &NodeView) {
             gauge("ottla_backup_lacking_partitions", help, backup.lacking_partition_count.into());
         }
     }
+}
+
+/// A drill has none, because its topics have the names of the original's.
+fn write_retention_holds(text: &mut Text, view: &NodeView) {
+    if is_drill(view) {
+        return;
+    }
+
+    let mut write = |name: &str, help: &str, time_ms: fn(&DescribedRetentionHold) -> i64| {
+        let known = Vec::from_iter(view.retention_holds.iter().filter(|hold| time_ms(hold) >= 0));
+        if known.is_empty() {
+            return;
+        }
+
+        let mut gauge = text.gauge(name, help);
+        for hold in known {
+            gauge.sample(&[("topic", &hold.topic)], time_ms(hold) / 1000);
+        }
+    };
+    write(
+        "ottla_retention_hold_start_timestamp_seconds",
+        "Since when a restored topic's retention is held.",
+        |hold| hold.since_ms,
+    );
+    write("ottla_retention_hold_end_timestamp_seconds", "When that hold ends by itself.", |hold| {
+        hold.until_ms
+    });
 }
 
 /// Only the coordinator knows their progress.

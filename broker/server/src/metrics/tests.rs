@@ -134,6 +134,7 @@ fn view() -> NodeView {
         backup: None,
         restore: None,
         topic_restores: Vec::new(),
+        retention_holds: Vec::new(),
         partitions: vec![
             partition("orders", 0, 100),
             PartitionView {

@@ -1,19 +1,20 @@
 //! Retention by time, by size and by the log start offset. Only whole segments below the high watermark are deleted.
 //!
-//! Each rule counts how many of the oldest segments it would delete, and the largest count applies. So the log always stays
-//! contiguous. The segments leave the log under its lock. Their files are returned as a [`Removal`], which renames them at
-//! once and removes them after `file.delete.delay.ms`.
+//! The rules are those of [`model::retention`]. Each counts how many of the oldest segments it would delete, and the largest
+//! count applies. So the log always stays contiguous. The segments leave the log under its lock. Their files are returned as
+//! a [`Removal`], which renames them at once and removes them after `file.delete.delay.ms`.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use env::{Disk, Env};
+use model::retention::{Expiry, Retention, Span};
 use model::{Offset, TimestampMs};
 
 use super::Log;
 use super::missing::is_placeholder;
 use super::scan::{ScanRange, scan_segment};
-use crate::access::LogAccess;
+use crate::access::{LogAccess, attempt};
 use crate::error::{LogError, ReadError, StorageError};
 use crate::file_ops::{ignore_missing, remove_if_exists};
 use crate::pages::{Missing, Pages};
@@ -76,6 +77,11 @@ impl Removal {
     }
 }
 
+/// What a limit of time deletes `now`, whatever the log's size is.
+pub(super) fn expiry_by_time(limit_ms: Option<i64>, now: TimestampMs) -> Expiry {
+    Retention { ms: limit_ms, bytes: None }.expiry(0, now)
+}
+
 fn deleted(path: &Path) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
     name.push(DELETED_SUFFIX);
@@ -106,6 +112,14 @@ pub(crate) async fn scan_for_unset_timestamps<E: Env>(log: &impl LogAccess<E>, b
             segment.time_coverage = coverage;
         }
     });
+}
+
+/// The least that retention could delete of a log's local records: their first batch. `None` if there is none.
+///
+/// Each replica rolls its own segments, so one of them may end after any batch. A retention that keeps this span keeps the
+/// whole log on every replica.
+pub async fn oldest_span<E: Env>(log: &impl LogAccess<E>) -> Result<Option<Span>, ReadError> {
+    attempt(log, |log, pages| log.oldest_span(pages)).await
 }
 
 impl<E: Env> Log<E> {
@@ -198,14 +212,17 @@ impl<E: Env> Log<E> {
 
     /// How many of the oldest segments can be deleted without the log becoming smaller than `limit` bytes.
     pub(super) fn count_beyond_size(&self, limit: Option<u64>) -> usize {
-        let Some(limit) = limit else { return 0 };
+        if limit.is_none() {
+            return 0;
+        }
 
-        let mut excess_bytes = self.size_bytes().saturating_sub(limit);
+        let retention = Retention { ms: None, bytes: limit };
+        let mut expiry = retention.expiry(self.size_bytes(), TimestampMs::NONE);
         for (index, segment) in self.segments.iter().enumerate() {
-            if excess_bytes == 0 || segment.size_bytes > excess_bytes || !self.is_removable(index) {
+            if !expiry.is_excess(segment.size_bytes) || !self.is_removable(index) {
                 return index;
             }
-            excess_bytes -= segment.size_bytes;
+            expiry.remove(segment.size_bytes);
         }
         self.segments.len()
     }
@@ -218,7 +235,10 @@ impl<E: Env> Log<E> {
         now: TimestampMs,
         pages: &Pages,
     ) -> Result<usize, ReadError> {
-        let Some(retention_ms) = limit_ms else { return Ok(0) };
+        if limit_ms.is_none() {
+            return Ok(0);
+        }
+        let expiry = expiry_by_time(limit_ms, now);
 
         let mut count = 0;
         for index in 0..self.segments.len() {
@@ -229,7 +249,7 @@ impl<E: Env> Log<E> {
             if is_placeholder(self.segments[index].size_bytes) {
                 continue;
             }
-            if !self.has_expired(index, retention_ms, scope, now, pages)? {
+            if !self.has_expired(index, expiry, scope, now, pages)? {
                 break;
             }
             count = index + 1;
@@ -237,16 +257,16 @@ impl<E: Env> Log<E> {
         Ok(count)
     }
 
-    /// Whether all records of a segment are older than `retention_ms`.
+    /// Whether all records of a segment are too old.
     fn has_expired(
         &mut self,
         index: usize,
-        retention_ms: i64,
+        expiry: Expiry,
         scope: RetentionScope,
         now: TimestampMs,
         pages: &Pages,
     ) -> Result<bool, ReadError> {
-        let is_old = |timestamp: i64| now.0.saturating_sub(timestamp) > retention_ms;
+        let is_old = |timestamp: i64| expiry.is_too_old(TimestampMs(timestamp));
         let segment = &mut self.segments[index];
         let largest = segment.largest(&self.location, pages)?.timestamp;
 
@@ -268,6 +288,34 @@ impl<E: Env> Log<E> {
             return Err(ReadError::Missing(Missing::UnsetTimestamps(segment.base)));
         }
         Ok(false)
+    }
+
+    fn oldest_span(&mut self, pages: &Pages) -> Result<Option<Span>, ReadError> {
+        self.check_mutable()?;
+
+        let start = self.local_start_offset();
+        for index in self.segment_index(start)..self.segments.len() {
+            let segment = &mut self.segments[index];
+            if segment.size_bytes == 0 || is_placeholder(segment.size_bytes) {
+                continue;
+            }
+            let Some((position, first)) = segment.batch_at_or_after(&self.location, pages, start)? else {
+                continue;
+            };
+
+            // A batch without a timestamp expires with the later ones of its segment, or else by the file's time.
+            let largest = segment.largest(&self.location, pages)?.timestamp;
+            let retained_from = if largest < 0 {
+                segment.modified(&self.location)?
+            } else {
+                TimestampMs(segment.first_timestamp_from(&self.location, pages, position)?.unwrap_or(largest))
+            };
+            mistakes::inject!(HoldJudgesByNewestTimestamp => let retained_from = TimestampMs(self.active().known_largest_timestamp().unwrap_or(largest)));
+
+            let size_bytes = first.size_bytes() as u64;
+            return Ok(Some(Span { end: first.next_offset(), size_bytes, retained_from }));
+        }
+        Ok(None)
     }
 
     /// Takes the first `count` segments out of the log, which then starts at `log_start`.

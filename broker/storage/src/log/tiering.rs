@@ -15,7 +15,7 @@ use model::{Offset, TimestampMs};
 use records::BatchHeader;
 
 use super::Log;
-use super::retention::RetentionScope;
+use super::retention::{RetentionScope, expiry_by_time};
 use crate::access::{LogAccess, attempt};
 use crate::error::ReadError;
 use crate::leader_epochs::LeaderEpochs;
@@ -131,9 +131,8 @@ impl<E: Env> Log<E> {
         }
 
         let Some(uploaded) = self.uploaded() else { return false };
-        let Some(retention_ms) = self.config.retention_ms else { return false };
-        let age_ms = now.0.saturating_sub(uploaded.retained_from.0);
-        uploaded.end >= first_base && age_ms > retention_ms
+        let expiry = expiry_by_time(self.config.retention_ms, now);
+        uploaded.end >= first_base && expiry.is_too_old(uploaded.retained_from)
     }
 
     /// How many uploaded segments exceed the local retention; all of them if disk space is low.

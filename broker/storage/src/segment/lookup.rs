@@ -112,6 +112,17 @@ impl Segment {
         self.find_batch(location, pages, start, |_, header| header.last_offset() >= offset)
     }
 
+    /// The timestamp of the first batch that has one, from the boundary `start` on.
+    pub fn first_timestamp_from<E: Env>(
+        &self,
+        location: &LogLocation<E>,
+        pages: &Pages,
+        start: u64,
+    ) -> Result<Option<i64>, ReadError> {
+        let found = self.find_batch(location, pages, start, |_, header| header.indexed_timestamp().0 >= 0)?;
+        Ok(found.map(|(_, header)| header.indexed_timestamp().0))
+    }
+
     /// The position from which a search for `offset` walks through the batches.
     pub fn search_start<E: Env>(
         &self,

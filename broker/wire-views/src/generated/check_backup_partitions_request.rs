@@ -11,6 +11,9 @@ impl Json for CheckBackupPartitionsRequest {
         if !self.point.is_empty() {
             object.insert("point".to_owned(), self.point.json(version));
         }
+        if self.measures_oldest {
+            object.insert("measuresOldest".to_owned(), self.measures_oldest.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -21,6 +24,7 @@ impl Sample for CheckBackupPartitionsRequest {
             is_restore: Sample::sample(random, version),
             partitions: Sample::sample(random, version),
             point: Sample::sample(random, version),
+            measures_oldest: Sample::sample(random, version),
         }
     }
 }

@@ -48,6 +48,15 @@ impl Json for CheckedBackupPartition {
         if self.free_bytes != -1 {
             object.insert("freeBytes".to_owned(), self.free_bytes.json(version));
         }
+        if self.oldest_bytes != -1 {
+            object.insert("oldestBytes".to_owned(), self.oldest_bytes.json(version));
+        }
+        if self.oldest_time_ms != -1 {
+            object.insert("oldestTimeMs".to_owned(), self.oldest_time_ms.json(version));
+        }
+        if self.keeps_oldest {
+            object.insert("keepsOldest".to_owned(), self.keeps_oldest.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -65,6 +74,9 @@ impl Sample for CheckedBackupPartition {
             fingerprint: Sample::sample(random, version),
             manifest_id: Sample::sample(random, version),
             free_bytes: Sample::sample(random, version),
+            oldest_bytes: Sample::sample(random, version),
+            oldest_time_ms: Sample::sample(random, version),
+            keeps_oldest: Sample::sample(random, version),
         }
     }
 }

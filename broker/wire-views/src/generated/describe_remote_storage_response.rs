@@ -27,6 +27,9 @@ impl Json for DescribeRemoteStorageResponse {
         if !self.topic_restores.is_empty() {
             object.insert("topicRestores".to_owned(), self.topic_restores.json(version));
         }
+        if !self.retention_holds.is_empty() {
+            object.insert("retentionHolds".to_owned(), self.retention_holds.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -51,6 +54,7 @@ impl Sample for DescribeRemoteStorageResponse {
             replicas: Sample::sample(random, version),
             has_started_empty: Sample::sample(random, version),
             topic_restores: Sample::sample(random, version),
+            retention_holds: Sample::sample(random, version),
         }
     }
 }
@@ -239,6 +243,28 @@ impl Sample for DescribedTopicRestore {
             detail: Sample::sample(random, version),
             warning: Sample::sample(random, version),
             is_retention_held: Sample::sample(random, version),
+        }
+    }
+}
+
+impl Json for DescribedRetentionHold {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("topic".to_owned(), self.topic.json(version));
+        object.insert("topicId".to_owned(), self.topic_id.json(version));
+        object.insert("sinceMs".to_owned(), self.since_ms.json(version));
+        object.insert("untilMs".to_owned(), self.until_ms.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for DescribedRetentionHold {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            topic: Sample::sample(random, version),
+            topic_id: Sample::sample(random, version),
+            since_ms: Sample::sample(random, version),
+            until_ms: Sample::sample(random, version),
         }
     }
 }

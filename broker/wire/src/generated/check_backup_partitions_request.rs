@@ -7,6 +7,7 @@ pub struct CheckBackupPartitionsRequest {
     pub is_restore: bool,
     pub partitions: Vec<BackupPartition>,
     pub point: String,
+    pub measures_oldest: bool,
 }
 
 impl Message for CheckBackupPartitionsRequest {
@@ -19,14 +20,16 @@ impl Message for CheckBackupPartitionsRequest {
         let is_restore = d.bool()?;
         let partitions = d.array(true, |d| BackupPartition::decode(d, version))?;
         let mut point = String::new();
+        let mut measures_oldest = false;
         d.tagged_fields(|d, tag| {
             match tag {
                 0 => point = d.string(true)?,
+                1 => measures_oldest = d.bool()?,
                 _ => return Ok(false),
             }
             Ok(true)
         })?;
-        Ok(Self { is_restore, partitions, point })
+        Ok(Self { is_restore, partitions, point, measures_oldest })
     }
 
     fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
@@ -37,10 +40,17 @@ impl Message for CheckBackupPartitionsRequest {
             item.encode(e, version)?;
         }
         let has_point = !self.point.is_empty();
-        e.unsigned_varint(u32::from(has_point));
+        let has_measures_oldest = self.measures_oldest;
+        e.unsigned_varint(u32::from(has_point) + u32::from(has_measures_oldest));
         if has_point {
             e.tagged_field(0, |e| {
                 e.string(&self.point, true)?;
+                Ok(())
+            })?;
+        }
+        if has_measures_oldest {
+            e.tagged_field(1, |e| {
+                e.bool(self.measures_oldest);
                 Ok(())
             })?;
         }

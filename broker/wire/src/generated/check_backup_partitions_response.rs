@@ -60,6 +60,9 @@ pub struct CheckedBackupPartition {
     pub fingerprint: i64,
     pub manifest_id: i64,
     pub free_bytes: i64,
+    pub oldest_bytes: i64,
+    pub oldest_time_ms: i64,
+    pub keeps_oldest: bool,
 }
 
 impl Default for CheckedBackupPartition {
@@ -75,6 +78,9 @@ impl Default for CheckedBackupPartition {
             fingerprint: 0,
             manifest_id: 0,
             free_bytes: -1,
+            oldest_bytes: -1,
+            oldest_time_ms: -1,
+            keeps_oldest: false,
         }
     }
 }
@@ -91,6 +97,9 @@ impl CheckedBackupPartition {
         let mut fingerprint = 0;
         let mut manifest_id = 0;
         let mut free_bytes = -1;
+        let mut oldest_bytes = -1;
+        let mut oldest_time_ms = -1;
+        let mut keeps_oldest = false;
         d.tagged_fields(|d, tag| {
             match tag {
                 0 => obstacle = d.i8()?,
@@ -98,6 +107,9 @@ impl CheckedBackupPartition {
                 2 => fingerprint = d.i64()?,
                 3 => manifest_id = d.i64()?,
                 4 => free_bytes = d.i64()?,
+                5 => oldest_bytes = d.i64()?,
+                6 => oldest_time_ms = d.i64()?,
+                7 => keeps_oldest = d.bool()?,
                 _ => return Ok(false),
             }
             Ok(true)
@@ -113,6 +125,9 @@ impl CheckedBackupPartition {
             fingerprint,
             manifest_id,
             free_bytes,
+            oldest_bytes,
+            oldest_time_ms,
+            keeps_oldest,
         })
     }
 
@@ -127,12 +142,18 @@ impl CheckedBackupPartition {
         let has_fingerprint = self.fingerprint != 0;
         let has_manifest_id = self.manifest_id != 0;
         let has_free_bytes = self.free_bytes != -1;
+        let has_oldest_bytes = self.oldest_bytes != -1;
+        let has_oldest_time_ms = self.oldest_time_ms != -1;
+        let has_keeps_oldest = self.keeps_oldest;
         e.unsigned_varint(
             u32::from(has_obstacle)
                 + u32::from(has_start_offset)
                 + u32::from(has_fingerprint)
                 + u32::from(has_manifest_id)
-                + u32::from(has_free_bytes),
+                + u32::from(has_free_bytes)
+                + u32::from(has_oldest_bytes)
+                + u32::from(has_oldest_time_ms)
+                + u32::from(has_keeps_oldest),
         );
         if has_obstacle {
             e.tagged_field(0, |e| {
@@ -161,6 +182,24 @@ impl CheckedBackupPartition {
         if has_free_bytes {
             e.tagged_field(4, |e| {
                 e.i64(self.free_bytes);
+                Ok(())
+            })?;
+        }
+        if has_oldest_bytes {
+            e.tagged_field(5, |e| {
+                e.i64(self.oldest_bytes);
+                Ok(())
+            })?;
+        }
+        if has_oldest_time_ms {
+            e.tagged_field(6, |e| {
+                e.i64(self.oldest_time_ms);
+                Ok(())
+            })?;
+        }
+        if has_keeps_oldest {
+            e.tagged_field(7, |e| {
+                e.bool(self.keeps_oldest);
                 Ok(())
             })?;
         }

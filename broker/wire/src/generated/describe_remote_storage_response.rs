@@ -21,6 +21,7 @@ pub struct DescribeRemoteStorageResponse {
     pub replicas: Vec<DescribedRemoteReplica>,
     pub has_started_empty: bool,
     pub topic_restores: Vec<DescribedTopicRestore>,
+    pub retention_holds: Vec<DescribedRetentionHold>,
 }
 
 impl Default for DescribeRemoteStorageResponse {
@@ -43,6 +44,7 @@ impl Default for DescribeRemoteStorageResponse {
             replicas: Vec::new(),
             has_started_empty: false,
             topic_restores: Vec::new(),
+            retention_holds: Vec::new(),
         }
     }
 }
@@ -71,10 +73,12 @@ impl Message for DescribeRemoteStorageResponse {
         let replicas = d.array(true, |d| DescribedRemoteReplica::decode(d, version))?;
         let mut has_started_empty = false;
         let mut topic_restores = Vec::new();
+        let mut retention_holds = Vec::new();
         d.tagged_fields(|d, tag| {
             match tag {
                 0 => has_started_empty = d.bool()?,
                 1 => topic_restores = d.array(true, |d| DescribedTopicRestore::decode(d, version))?,
+                2 => retention_holds = d.array(true, |d| DescribedRetentionHold::decode(d, version))?,
                 _ => return Ok(false),
             }
             Ok(true)
@@ -97,6 +101,7 @@ impl Message for DescribeRemoteStorageResponse {
             replicas,
             has_started_empty,
             topic_restores,
+            retention_holds,
         })
     }
 
@@ -139,7 +144,10 @@ impl Message for DescribeRemoteStorageResponse {
         }
         let has_has_started_empty = self.has_started_empty;
         let has_topic_restores = !self.topic_restores.is_empty();
-        e.unsigned_varint(u32::from(has_has_started_empty) + u32::from(has_topic_restores));
+        let has_retention_holds = !self.retention_holds.is_empty();
+        e.unsigned_varint(
+            u32::from(has_has_started_empty) + u32::from(has_topic_restores) + u32::from(has_retention_holds),
+        );
         if has_has_started_empty {
             e.tagged_field(0, |e| {
                 e.bool(self.has_started_empty);
@@ -150,6 +158,15 @@ impl Message for DescribeRemoteStorageResponse {
             e.tagged_field(1, |e| {
                 e.array_len(self.topic_restores.len(), true)?;
                 for item in &self.topic_restores {
+                    item.encode(e, version)?;
+                }
+                Ok(())
+            })?;
+        }
+        if has_retention_holds {
+            e.tagged_field(2, |e| {
+                e.array_len(self.retention_holds.len(), true)?;
+                for item in &self.retention_holds {
                     item.encode(e, version)?;
                 }
                 Ok(())
@@ -603,6 +620,40 @@ impl DescribedTopicRestore {
         e.string(&self.detail, true)?;
         e.string(&self.warning, true)?;
         e.bool(self.is_retention_held);
+        e.no_tagged_fields();
+        Ok(())
+    }
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct DescribedRetentionHold {
+    pub topic: String,
+    pub topic_id: Uuid,
+    pub since_ms: i64,
+    pub until_ms: i64,
+}
+
+impl Default for DescribedRetentionHold {
+    fn default() -> Self {
+        Self { topic: String::new(), topic_id: Uuid::ZERO, since_ms: -1, until_ms: -1 }
+    }
+}
+
+impl DescribedRetentionHold {
+    pub(super) fn decode(d: &mut Decoder, _version: i16) -> Result<Self, DecodeError> {
+        let topic = d.string(true)?;
+        let topic_id = d.uuid()?;
+        let since_ms = d.i64()?;
+        let until_ms = d.i64()?;
+        d.skip_tagged_fields()?;
+        Ok(Self { topic, topic_id, since_ms, until_ms })
+    }
+
+    pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
+        e.string(&self.topic, true)?;
+        e.uuid(self.topic_id);
+        e.i64(self.since_ms);
+        e.i64(self.until_ms);
         e.no_tagged_fields();
         Ok(())
     }

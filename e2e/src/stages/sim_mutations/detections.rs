@@ -201,6 +201,12 @@ pub fn detecting_test(mistake: Mistake) -> Test {
                 .failing_with(UNEQUAL),
         Mistake::PointDoesNotAwaitUploads =>
             Node.test("tiered::points::a_point_settles_for_the_records_before_a_long_transaction"),
+        Mistake::HoldJudgesByNewestTimestamp =>
+            Node.test("tiered::holds::old_records_in_an_object_with_new_ones_are_announced_and_held")
+                .failing_with(UNEQUAL),
+        Mistake::HoldEndsByAgeAtRestore =>
+            Node.test("tiered::holds::a_hold_ends_only_if_the_retention_keeps_the_records_at_their_present_age")
+                .failing_with(UNEQUAL),
         Mistake::OffsetsAreSavedLast =>
             Node.test("tiered::points::a_group_does_not_skip_input_whose_output_came_after_the_point")
                 .failing_with(UNEQUAL),

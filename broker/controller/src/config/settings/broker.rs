@@ -147,6 +147,8 @@ pub const OTTLA_REMOTE_BACKUP_KEEP_WEEKLY: BrokerSetting<i32> =
     Setting::named("ottla.remote.backup.keep.weekly");
 pub const OTTLA_REMOTE_RESTORE_MAX_BYTES_PER_SECOND: BrokerSetting<i64> =
     Setting::named("ottla.remote.restore.max.bytes.per.second");
+pub const OTTLA_REMOTE_RESTORE_RETENTION_HOLD_MS: BrokerSetting<i64> =
+    Setting::named("ottla.remote.restore.retention.hold.ms");
 pub const OTTLA_REMOTE_UPLOAD_INTERVAL_MS: BrokerSetting<i64> =
     Setting::named("ottla.remote.upload.interval.ms");
 pub const PRODUCER_ID_EXPIRATION_CHECK_INTERVAL_MS: BrokerSetting<i32> =

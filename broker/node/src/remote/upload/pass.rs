@@ -9,8 +9,9 @@
 //! The head only follows the log. What it drops stays in the bucket for as long as a recovery point names it.
 
 use env::Env;
+use model::retention::{Expiry, Retention};
 use model::{Instant, TimestampMs};
-use remote::{Retention, Serving, Writer};
+use remote::{Serving, Writer};
 use storage::Log;
 
 use super::Uploads;
@@ -39,15 +40,16 @@ enum RetentionProgress {
 }
 
 /// The total retention of a log of which `remote_bytes` are uploaded. Unless it is tiered, its own retention is all.
-pub(super) fn total_retention<E: Env>(log: &Log<E>, remote_bytes: u64, now: TimestampMs) -> Retention {
+pub(super) fn total_retention<E: Env>(log: &Log<E>, remote_bytes: u64, now: TimestampMs) -> Expiry {
     let config = log.config();
     if !config.cleanup_policy.delete || config.tiering.is_none() {
-        return Retention::NONE;
+        return Expiry::NONE;
     }
 
     // Uncommitted records may be truncated, but they count in any other topic too.
     let pending_bytes = if log.uploaded().is_some() { log.pending_bytes() } else { 0 };
-    Retention::new(config.retention_ms, config.retention_bytes, remote_bytes + pending_bytes, now)
+    let retention = Retention { ms: config.retention_ms, bytes: config.retention_bytes };
+    retention.expiry(remote_bytes + pending_bytes, now)
 }
 
 impl<E: Env, P: RemoteOwner<E>> Uploads<E, P> {
@@ -168,7 +170,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
 
         with_log(self.partition, |log| {
             let retention = total_retention(log, self.head.size_bytes(), log.env().wall_clock());
-            let Some(start) = retention.log_start(&oldest) else { return RetentionProgress::Unchanged };
+            let Some(start) = retention.log_start(oldest.iter()) else { return RetentionProgress::Unchanged };
 
             if log.delete_records(Some(start.min(log.high_watermark()))).is_err() {
                 RetentionProgress::Unchanged
