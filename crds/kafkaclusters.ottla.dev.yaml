@@ -2169,6 +2169,13 @@ spec:
                     maxLength: 64
                     minLength: 1
                     type: string
+                  retentionHoldSeconds:
+                    description: |-
+                      Ends the retention hold of a restored topic this long after its restore, so that its expired records are deleted.
+                      Without it, a hold lasts until an administrator acts. A change applies to existing holds, and restarts no pod.
+                    maximum: 315360000
+                    minimum: 0
+                    type: integer
                   takeoverGeneration:
                     description: |-
                       Takes over a bucket whose generation is lower; its previous owner can then only read. The condition

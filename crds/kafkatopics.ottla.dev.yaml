@@ -277,7 +277,7 @@ spec:
               conditions:
                 description: |-
                   Status conditions. `Ready` is always present, `Reconciling` while a change is in progress, and
-                  `Stalled` when manual intervention is required.
+                  `Stalled` when manual intervention is required. `RetentionHeld` is present with `retentionHold`.
                 items:
                   description: A standard Kubernetes status condition.
                   properties:
@@ -397,6 +397,20 @@ spec:
                     type: string
                 required:
                 - phase
+                type: object
+              retentionHold:
+                description: |-
+                  Present while the topic's retention is held, because it would delete records that a restore of the topic or of its
+                  cluster has brought back. The topic grows meanwhile.
+                properties:
+                  since:
+                    description: When the hold began, in RFC 3339 format. Absent while brokers of 0.4.0 do not report it.
+                    type: string
+                  until:
+                    description: |-
+                      When the cluster's `spec.remoteStorage.retentionHoldSeconds` ends it, in RFC 3339 format. Absent if it lasts until
+                      an administrator acts.
+                    type: string
                 type: object
               revertedAt:
                 description: "In an external cluster: the last times at which another client's change was reverted, in RFC 3339 format."

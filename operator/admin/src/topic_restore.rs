@@ -90,6 +90,11 @@ pub fn observed(state: &TopicRestoreState) -> LiveRestore {
     }
 }
 
+/// A retention hold as a status has it.
+pub fn observed_hold(hold: &client::RetentionHold) -> api::RetentionHoldStatus {
+    api::RetentionHoldStatus { since: hold.since.and_then(rfc3339), until: hold.until.and_then(rfc3339) }
+}
+
 /// A time as a status has it; `None` beyond the year 9999.
 pub fn rfc3339(time: TimestampMs) -> Option<String> {
     Some(jiff::Timestamp::from_millisecond(time.0).ok()?.to_string())

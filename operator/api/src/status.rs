@@ -416,7 +416,7 @@ pub struct KafkaTopicStatus {
     #[serde(default = "not_observed")]
     pub observed_generation: i64,
     /// Status conditions. `Ready` is always present, `Reconciling` while a change is in progress, and
-    /// `Stalled` when manual intervention is required.
+    /// `Stalled` when manual intervention is required. `RetentionHeld` is present with `retentionHold`.
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
@@ -438,6 +438,10 @@ pub struct KafkaTopicStatus {
     /// The restore that creates or has created the topic. The condition `Ready` names its problem.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Box<TopicRestoreStatus>>,
+    /// Present while the topic's retention is held, because it would delete records that a restore of the topic or of its
+    /// cluster has brought back. The topic grows meanwhile.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retention_hold: Option<Box<RetentionHoldStatus>>,
     /// The config keys that keep their restored or moved values, or those that a topic with state needs, until
     /// `spec.config` sets them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -453,6 +457,19 @@ pub struct KafkaTopicStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub reverted_at: Vec<String>,
+}
+
+/// The suspension of a restored topic's retention.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RetentionHoldStatus {
+    /// When the hold began, in RFC 3339 format. Absent while brokers of 0.4.0 do not report it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<String>,
+    /// When the cluster's `spec.remoteStorage.retentionHoldSeconds` ends it, in RFC 3339 format. Absent if it lasts until
+    /// an administrator acts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<String>,
 }
 
 pub(crate) const fn not_observed() -> i64 {

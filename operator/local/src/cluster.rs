@@ -447,12 +447,16 @@ impl LocalCluster {
     }
 }
 
-/// The spec of a pool's nodes, with `spec.logLevel` in their files, and the local key for ServiceAccounts.
+/// The spec of a pool's nodes, with `spec.logLevel` and the time of retention holds in their files, and the local key
+/// for ServiceAccounts.
 fn node_spec(cluster: &api::KafkaCluster, pool: &api::Pool) -> NodeSpec {
     let mut spec = NodeSpec::for_pool(cluster, pool);
     if let Some(level) = cluster.spec.log_level {
         // `up` reads each broker's log up to the line `ready`.
         spec.config.insert(api::LogLevel::KEY.to_owned(), format!("{},ottla.server=INFO", level.name()));
+    }
+    if let Some(hold_ms) = cluster.spec.retention_hold_ms() {
+        spec.config.insert(api::RemoteStorage::RETENTION_HOLD_KEY.to_owned(), hold_ms.to_string());
     }
 
     for listener in spec.security.listeners.values_mut() {

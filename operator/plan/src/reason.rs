@@ -449,6 +449,9 @@ reasons! {
         NoLeader,
         /// The replication factor is changing. The cluster's `status.plan.moves` shows what is left to copy.
         ReplicasChange,
+        /// A restore [holds the topic's retention](../concepts/restore.md#retention-after-a-restore), so the topic
+        /// grows. `Ready` stays `True`.
+        RetentionHeld,
         /// The topic [holds the state](../concepts/topics.md#topics-that-hold-state) of a schema registry, Kafka
         /// Connect or a link. As an event: it was kept when its resource was deleted.
         TopicProtected,

@@ -11,6 +11,7 @@ pub mod last_point;
 pub mod policies;
 mod resource;
 pub mod restore;
+mod retention_hold;
 mod risks;
 mod tiering;
 

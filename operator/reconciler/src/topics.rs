@@ -9,6 +9,7 @@ mod last_point;
 mod policies;
 mod protection;
 mod restore;
+mod retention_holds;
 
 use std::sync::Arc;
 

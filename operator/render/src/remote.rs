@@ -37,7 +37,9 @@ impl NodeRemote {
 
     /// The settings of a pod, without an owner. A controller never contacts the store, so it gets only the URL.
     pub(crate) fn from_spec(spec: &KafkaClusterSpec, is_broker: bool) -> Option<Self> {
-        let mut storage = RemoteStorage { moved_from: None, ..*spec.remote_storage.clone()? };
+        // The time of retention holds is a dynamic default, so that its change restarts no pod.
+        let mut storage =
+            RemoteStorage { moved_from: None, retention_hold_seconds: None, ..*spec.remote_storage.clone()? };
         if !is_broker {
             storage.endpoint = None;
             storage.region = None;

@@ -265,7 +265,7 @@ impl<E: Env> Backup<E> {
     /// The sentence of a status about these held topics.
     pub(super) fn hold_warning(&self, image: &MetadataImage, topics: &[String]) -> String {
         let by_time = match self.node.configs(image).retention_hold_duration() {
-            Some(duration) => format!(", and for at most {} s from their restore", duration.as_secs()),
+            Some(duration) => format!(". A hold also ends {} s after it began", duration.as_secs()),
             None => String::new(),
         };
         format!(

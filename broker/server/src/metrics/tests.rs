@@ -326,6 +326,27 @@ fn share_groups_have_a_lag_where_the_end_is_known() {
 }
 
 #[test]
+fn a_retention_hold_has_an_end_only_if_it_ends_by_itself() {
+    let hold = |topic: &str, until_ms| wire::describe_remote_storage_response::DescribedRetentionHold {
+        topic: topic.to_owned(),
+        since_ms: 5000,
+        until_ms,
+        ..Default::default()
+    };
+    let view = NodeView {
+        restore: Some(Default::default()),
+        retention_holds: vec![hold("orders", -1), hold("payments", 65_000)],
+        ..view()
+    };
+
+    let page = page(&view, &Metrics::default());
+    page.check("ottla_restore_held_topics", 2.0);
+    page.check(r#"ottla_retention_hold_start_timestamp_seconds{topic="orders"}"#, 5.0);
+    page.check(r#"ottla_retention_hold_end_timestamp_seconds{topic="payments"}"#, 65.0);
+    assert_eq!(page.count("ottla_retention_hold_end_timestamp_seconds"), 1);
+}
+
+#[test]
 fn open_transactions() {
     let page = page(&view(), &Metrics::default());
     page.check("ottla_transactional_ids", 3.0);

@@ -61,6 +61,7 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("ottla.remote.kms.key", "use spec.remoteStorage.kmsKey"),
     ("ottla.remote.takeover.generation", "use spec.remoteStorage.takeoverGeneration"),
     ("ottla.remote.backup.enable", "use spec.remoteStorage.backup"),
+    ("ottla.remote.restore.retention.hold.ms", "use spec.remoteStorage.retentionHoldSeconds"),
     ("ottla.restore.point", "use spec.restore.point"),
     ("ottla.restore.exact", "use spec.restore.exact"),
     ("ottla.restore.until", "use spec.restore.until"),

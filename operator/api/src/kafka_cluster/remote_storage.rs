@@ -46,6 +46,11 @@ pub struct RemoteStorage {
     /// Continuously backs up all topics to the bucket, with group offsets, configs, ACLs, credentials and quotas.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub backup: bool,
+    /// Ends the retention hold of a restored topic this long after its restore, so that its expired records are deleted.
+    /// Without it, a hold lasts until an administrator acts. A change applies to existing holds, and restarts no pod.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 315_360_000))]
+    pub retention_hold_seconds: Option<u32>,
     /// Takes over a bucket whose generation is lower; its previous owner can then only read. The condition
     /// `RemoteStorageReady` names the value when one is needed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -105,6 +110,13 @@ impl RemoteStorage {
     pub const FEATURE: &str = "ottla.remote.version";
     /// The level of [`Self::FEATURE`] that makes recovery points immutable. New clusters begin with it.
     pub const IMMUTABLE_LEVEL: i16 = 2;
+    /// The broker config that carries `retentionHoldSeconds`.
+    pub const RETENTION_HOLD_KEY: &str = "ottla.remote.restore.retention.hold.ms";
+
+    /// The value of [`Self::RETENTION_HOLD_KEY`]; `None` if holds do not end by themselves.
+    pub fn retention_hold_ms(&self) -> Option<i64> {
+        self.retention_hold_seconds.map(|seconds| i64::from(seconds) * 1000)
+    }
 
     /// The path of a `file:` URL: an absolute one, or a name.
     pub fn directory(&self) -> Option<&str> {

@@ -76,6 +76,11 @@ impl PointChoice for Restore {
 }
 
 impl KafkaClusterSpec {
+    /// `remoteStorage.retentionHoldSeconds`, in milliseconds.
+    pub fn retention_hold_ms(&self) -> Option<i64> {
+        self.remote_storage.as_ref()?.retention_hold_ms()
+    }
+
     /// Whether `remoteStorage.backup` is set.
     pub fn has_backup(&self) -> bool {
         self.remote_storage.as_ref().is_some_and(|storage| storage.backup)

@@ -50,15 +50,6 @@ pub const OPEN: &[Cause] = &[
         example: examples::exact_restore_splits_transaction,
     },
     Cause {
-        name: "topic-restore-retention-not-held",
-        fault: "A restore judges the need for a hold by an object's newest timestamp, and retention deletes its older segments.",
-        symptoms: &[RestoredRecordsNotHeld],
-        circumstances: &[],
-        mentions: "",
-        ends_history: false,
-        example: examples::topic_restore_retention_not_held,
-    },
-    Cause {
         name: "policy-untiering-deletes-protected-topic",
         fault: "A policy with allowDeletion: false lets tiering be turned off, which deletes the records that are only in the bucket.",
         symptoms: &[ProtectedRecordsLost],

@@ -82,19 +82,10 @@ pub async fn view(
 }
 
 fn add_restores(recovery: &Recovery, view: &mut ClusterView) {
-    let holding = recovery.restore.as_ref().filter(|restore| restore.held_topic_count > 0);
-    let warning = holding.and_then(|restore| restore.warning.as_deref()).unwrap_or_default();
-    // The names of the held topics are only in this sentence.
-    let held =
-        warning.split_once("retention is held for ").and_then(|(_, rest)| rest.split_once(", because"));
-    let held = Vec::from_iter(held.into_iter().flat_map(|(names, _)| names.split(", ")));
-    assert!(holding.is_none() || !held.is_empty(), "the warning names no held topic: {warning}");
-
-    for (name, topic) in &mut view.topics {
+    for topic in view.topics.values_mut() {
         let restore = recovery.topic_restores.iter().find(|restore| restore.topic_id.to_string() == topic.id);
         topic.restored_from = restore.map(|restore| restore.source_id.to_string());
-        topic.is_held =
-            held.contains(&name.as_str()) || restore.is_some_and(|restore| restore.is_retention_held);
+        topic.is_held = recovery.retention_holds.iter().any(|hold| hold.topic_id.to_string() == topic.id);
     }
 }
 

@@ -13,6 +13,8 @@ mod links;
 mod requests;
 mod settling;
 mod surroundings;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

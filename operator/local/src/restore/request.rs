@@ -331,6 +331,7 @@ impl RestoreBucket {
             proxy,
             kms_key: self.kms_key.clone().or_else(|| similar?.kms_key.clone()),
             backup: declared.is_none_or(|it| it.backup),
+            retention_hold_seconds: declared.and_then(|it| it.retention_hold_seconds),
             takeover_generation: declared.and_then(|it| it.takeover_generation),
             moved_from: None,
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use client::{AlterConfig, AlterConfigOp, ConfigEntry};
 use env::Env;
+use model::retention::{CleanupPolicy, is_shortened};
 
 use crate::link::Link;
 
@@ -130,14 +131,18 @@ pub(super) fn value<'a>(entries: &'a [ConfigEntry], key: &str) -> Option<&'a str
 
 /// Whether a change can make the target delete records that it keeps now.
 pub(super) fn deletes_more(change: &AlterConfig, current: &[ConfigEntry]) -> bool {
-    let limit =
-        |text: Option<&str>| text?.parse::<i64>().ok().map(|limit| u64::try_from(limit).unwrap_or(u64::MAX));
     let new = change.value.as_deref();
     let old = value(current, &change.name);
+    let number = |text: Option<&str>| text?.parse::<i64>().ok();
+
+    // The default that a removal brings back is unknown, so it counts as deleting more.
     match change.name.as_str() {
-        "retention.ms" | "retention.bytes" => limit(new) < limit(old),
+        "retention.ms" | "retention.bytes" => {
+            number(old).is_some_and(|old| number(new).is_none_or(|new| is_shortened(old, new)))
+        }
         "cleanup.policy" => new.is_none_or(|new| {
-            new.split(',').any(|policy| !old.is_some_and(|old| old.contains(policy.trim())))
+            let added = CleanupPolicy::parse(new).added_to(CleanupPolicy::parse(old.unwrap_or_default()));
+            added.delete || added.compact
         }),
         _ => false,
     }

@@ -447,9 +447,12 @@ impl KafkaTopic {
             before.inherited_config.clone()
         };
 
+        let mut conditions = verdict.conditions(&before.conditions, self.generation, now);
+        conditions.extend(self.retention_hold_condition(now));
+
         KafkaTopicStatus {
             observed_generation: self.generation,
-            conditions: verdict.conditions(&before.conditions, self.generation, now),
+            conditions,
             applied_generation: match verdict.health {
                 // What was left to a link is still to be applied, unless the topic is being adopted.
                 Health::Ready if verdict.reason == Reason::ManagedByLink => {
@@ -463,6 +466,7 @@ impl KafkaTopic {
             partitions: seen.map(|live| live.topic.partition_count).or(before.partitions),
             replicas: seen.and_then(|live| live.topic.replication_factor).or(before.replicas),
             restore: before.restore.clone(),
+            retention_hold: before.retention_hold.clone(),
             inherited_config,
             backup_before_deletion: before.backup_before_deletion.clone(),
             external_cluster: before.external_cluster.clone(),

@@ -12,7 +12,7 @@ use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
 use plan::{Health, Reason};
 
 use super::kafka::{self, Described, Found, TopicError};
-use super::{Topics, copies, external, policies, protection, restore};
+use super::{Topics, copies, external, policies, protection, restore, retention_holds};
 use crate::catalog::Key;
 use crate::context::Context;
 use crate::managed::{self, Batch, Requeue, add_finalizer, concurrently};
@@ -128,6 +128,7 @@ pub(super) async fn reconcile<E: Env>(
     let all = resources.clone();
     let state_topics = protection::retain_harmless(batch, &mut resources, &found, reports).await;
     let resources = restore::reconcile(batch, resources, &found, reports).await;
+    let resources = retention_holds::record(batch, resources, &found, reports).await;
 
     let mut tasks = Vec::new();
     for resource in resources {
@@ -409,15 +410,12 @@ fn report_found<E: Env>(
 
     let mut verdict = verdict.unwrap_or_else(topics::ready);
     resource.object.explain_restore(&mut verdict);
+    resource.object.explain_retention_hold(&mut verdict);
     let replicas = found.live.topic.replication_factor.and_then(|count| usize::try_from(count).ok());
     let risks = topics::risks(replicas.unwrap_or(0), batch.cluster.grants.broker_count, &found.risk_configs);
     let warning = resource.object.warn(&mut verdict, &risks);
-    Report {
-        observed: Some(found.live),
-        event,
-        warning,
-        ..Report::with_verdict(resource, verdict, Requeue::Settled)
-    }
+    let requeue = if resource.object.is_retention_held() { retention_holds::POLL } else { Requeue::Settled };
+    Report { observed: Some(found.live), event, warning, ..Report::with_verdict(resource, verdict, requeue) }
 }
 
 fn leaderless(resource: Arc<Resource>, observed: Option<LiveTopic>) -> Report {

@@ -68,6 +68,7 @@ pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     add_features(clusters, lines);
     add_defaults(fleets, clusters, lines);
     add_backup(clusters, lines);
+    add_retention_holds(fleets, clusters, lines);
     add_existing_violations(fleets, clusters.map(|cluster| &**cluster), lines);
 
     let is_valid = clusters.map(|cluster| {
@@ -374,6 +375,24 @@ fn add_backup(clusters: Clusters<'_>, lines: &mut Lines<'_>) {
         let message = format!("the backup leaves out the topics {}", listed(added));
         lines.add(Reason::BackupReduced, "spec.config.ottla.remote.backup.exclude.topics", message);
     }
+}
+
+/// The manifests do not say which topics are held, and a new time also applies to the holds that exist.
+fn add_retention_holds(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut Lines<'_>) {
+    let times_ms = clusters.map(|cluster| cluster.resource.spec.retention_hold_ms().unwrap_or(-1));
+    let had_bucket = clusters.old.resource.spec.remote_storage.is_some();
+    if !had_bucket || !model::retention::is_shortened(times_ms.old, times_ms.new) {
+        return;
+    }
+
+    let Pair { old, new } =
+        times_ms.map(|ms| config_value(RemoteStorage::RETENTION_HOLD_KEY, &ms.to_string()));
+    lines.add_loss(
+        Reason::RetentionShortened,
+        "spec.remoteStorage.retentionHoldSeconds",
+        format!("retention holds {old} -> {new}: restored records that only an older hold keeps are deleted"),
+        retention::backup(fleets, Some(clusters.new.entry.id.clone()), None),
+    );
 }
 
 fn add_if_lowered(

@@ -1,6 +1,8 @@
 //! The config changes that delete records, and whether a backup would cover them. All values are effective ones, so a
 //! removed key and a cluster's default count like any other change.
 
+use model::retention::{CleanupPolicy, Retention, is_shortened};
+
 use super::{Fleets, Pair};
 use crate::brokers::{Brokers, Configs};
 use crate::fleet::OwnCluster;
@@ -11,12 +13,31 @@ use crate::{Backup, Reason};
 /// For how long every recovery point is kept.
 pub(super) const DELETE_DELAY: &str = "ottla.remote.delete.delay.ms";
 
-/// The keys whose lower value deletes records: each with the cleanup policy that reads it, and the effect.
-const LIMITS: [(&str, &str, &str); 4] = [
-    ("retention.ms", "delete", "older records are deleted"),
-    ("retention.bytes", "delete", "the oldest records beyond that size are deleted"),
-    ("delete.retention.ms", "compact", "older tombstones are deleted"),
-    ("min.compaction.lag.ms", "compact", "overwritten records are deleted sooner"),
+/// A key whose lower value deletes records.
+struct Limit {
+    key: &'static str,
+    /// Whether a topic with this policy reads the key.
+    applies: fn(CleanupPolicy) -> bool,
+    effect: &'static str,
+}
+
+const LIMITS: [Limit; 4] = [
+    Limit { key: "retention.ms", applies: |policy| policy.delete, effect: "older records are deleted" },
+    Limit {
+        key: "retention.bytes",
+        applies: |policy| policy.delete,
+        effect: "the oldest records beyond that size are deleted",
+    },
+    Limit {
+        key: "delete.retention.ms",
+        applies: |policy| policy.compact,
+        effect: "older tombstones are deleted",
+    },
+    Limit {
+        key: "min.compaction.lag.ms",
+        applies: |policy| policy.compact,
+        effect: "overwritten records are deleted sooner",
+    },
 ];
 
 const CLEANUP_POLICY: &str = "cleanup.policy";
@@ -48,21 +69,19 @@ pub(super) fn losses(topics: Pair<Effective<'_>>) -> Vec<Loss> {
         });
     };
 
-    for (key, policy, effect) in LIMITS {
-        let limits = topics.and_then(|topic| topic.limit(key));
-        let may_apply = topics.new.has_policy(policy) || topics.new.value(CLEANUP_POLICY).contains("${");
-        if may_apply && limits.is_some_and(|limits| limits.new < limits.old) {
+    for Limit { key, applies, effect } in LIMITS {
+        let limits = topics.and_then(|topic| topic.number(key));
+        let may_apply = applies(topics.new.policy()) || topics.new.value(CLEANUP_POLICY).contains("${");
+        if may_apply && limits.is_some_and(|limits| is_shortened(limits.old, limits.new)) {
             add(Reason::RetentionShortened, key, effect);
         }
     }
 
-    let gains = |policy| topics.new.has_policy(policy) && !topics.old.has_policy(policy);
-    if gains("compact") {
+    let added = topics.new.policy().added_to(topics.old.policy());
+    if added.compact {
         add(Reason::CleanupPolicyChanged, CLEANUP_POLICY, "all but the last record of each key are deleted");
     }
-    let is_unlimited =
-        ["retention.ms", "retention.bytes"].iter().all(|key| topics.new.limit(key) == Some(i64::MAX));
-    if gains("delete") && !is_unlimited {
+    if added.delete && !topics.new.retention().is_some_and(Retention::keeps_everything) {
         let effect = format!(
             "retention starts to delete records, with retention.ms {}",
             topics.new.printed("retention.ms")
@@ -87,7 +106,7 @@ pub(super) fn losses(topics: Pair<Effective<'_>>) -> Vec<Loss> {
 
 /// The keys whose change can be a loss.
 pub(super) fn keys() -> impl Iterator<Item = &'static str> {
-    LIMITS.into_iter().map(|(key, ..)| key).chain([CLEANUP_POLICY, UNCLEAN_ELECTION])
+    LIMITS.into_iter().map(|limit| limit.key).chain([CLEANUP_POLICY, UNCLEAN_ELECTION])
 }
 
 /// Whether a topic, or with `None` the cluster, is in the backup both before and after the change.
@@ -126,13 +145,22 @@ impl Effective<'_> {
         self.brokers.topic_value(key, self.own).unwrap_or_default().trim().to_owned()
     }
 
-    /// A negative limit is the longest. Returns `None` for a value that is not a number.
-    fn limit(&self, key: &str) -> Option<i64> {
-        self.value(key).parse().ok().map(|limit| if limit < 0 { i64::MAX } else { limit })
+    /// `None` for a value that is not a number.
+    fn number(&self, key: &str) -> Option<i64> {
+        self.value(key).parse().ok()
     }
 
-    fn has_policy(&self, policy: &str) -> bool {
-        self.value(CLEANUP_POLICY).split(',').any(|given| given.trim() == policy)
+    fn policy(&self) -> CleanupPolicy {
+        CleanupPolicy::parse(&self.value(CLEANUP_POLICY))
+    }
+
+    /// `None` if a limit is not a number.
+    fn retention(&self) -> Option<Retention> {
+        Some(Retention::from_configs(
+            self.policy(),
+            self.number("retention.ms")?,
+            self.number("retention.bytes")?,
+        ))
     }
 
     fn printed(&self, key: &str) -> String {

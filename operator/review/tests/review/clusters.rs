@@ -83,6 +83,12 @@ fn features_and_the_bucket() {
         &["refused …movedFrom", "unknown"],
     );
 
+    let holding = |seconds| old.set("main", "spec/remoteStorage/retentionHoldSeconds", seconds);
+    old.expect(&holding("86400"), &["data-loss …retention holds unlimited -> 1 d"]);
+    holding("86400").expect(&holding("3600"), &["data-loss …retention holds 1 d -> 1 h"]);
+    holding("3600").expect(&holding("86400"), &["safe"]);
+    holding("3600").expect(&old, &["safe"]);
+
     let weekly = |count| old.set("main", "spec/config/ottla.remote.backup.keep.weekly", count);
     weekly("8").expect(&weekly("1"), &["data-loss …recovery points are deleted"]);
 }

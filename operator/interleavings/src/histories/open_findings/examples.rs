@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::histories::ledger::{Key, Millis, SECOND};
 use crate::histories::manifests::{self, Resource, patched};
-use crate::histories::scale::{LONG_RETENTION, SHORT_RETENTION, UNLIMITED};
+use crate::histories::scale::{SHORT_RETENTION, UNLIMITED};
 use crate::histories::site::{PROTECTED_TOPIC, Site, TopicAt};
 use crate::histories::step::{Action, CLOCK_ERROR, History, Pick, Setup, Step, Theme};
 use crate::store::Omission;
@@ -71,11 +71,6 @@ pub fn restore_commits_half_a_transaction() -> History {
 
 pub fn exact_restore_splits_transaction() -> History {
     pins_during_transactions(2)
-}
-
-pub fn topic_restore_retention_not_held() -> History {
-    let setup = Setup { backfills: true, ..setup(retaining(UNLIMITED)) };
-    history(setup, [(restore(Pick::Latest, Some(LONG_RETENTION)), 1)])
 }
 
 pub fn policy_untiering_deletes_protected_topic() -> History {

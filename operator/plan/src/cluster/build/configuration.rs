@@ -8,10 +8,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use api::LogLevel;
+use api::{LogLevel, RemoteStorage};
 use render::NodeSpec;
 
-use crate::cluster::live::configuration::{MIN_ISR, ignores_log_level, is_live, running_spec};
+use crate::cluster::live::configuration::{
+    MIN_ISR, ignores_log_level, is_live, knows_retention_hold, running_spec,
+};
 use crate::cluster::live::inherited_config;
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{BrokerConfigs, Facts};
@@ -65,6 +67,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
     }
 
     defaults.extend(log_level(facts, configs));
+    defaults.extend(retention_hold(facts, configs));
     let keys: BTreeSet<&String> = defaults.keys().chain(configs.defaults.keys()).collect();
     keys.into_iter()
         .filter(|key| *key != policies::CONFIG_KEY)
@@ -84,4 +87,10 @@ pub(in crate::cluster) fn log_level(facts: &Facts, configs: &BrokerConfigs) -> O
     // A hidden value would be set again for ever. It is corrected after the upgrade.
     let hidden = configs.defaults.get(LogLevel::KEY).filter(|_| ignores_log_level(configs));
     Some((LogLevel::KEY.to_owned(), hidden.map_or(level.name(), String::as_str).to_owned()))
+}
+
+/// `spec.remoteStorage.retentionHoldSeconds`, as a cluster-wide default. Like the log level, it is never in a pod's files.
+fn retention_hold(facts: &Facts, configs: &BrokerConfigs) -> Option<(String, String)> {
+    let hold_ms = facts.cluster.spec.retention_hold_ms().filter(|_| knows_retention_hold(configs))?;
+    Some((RemoteStorage::RETENTION_HOLD_KEY.to_owned(), hold_ms.to_string()))
 }

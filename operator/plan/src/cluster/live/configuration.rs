@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::LogLevel;
+use api::{LogLevel, RemoteStorage};
 use k8s_openapi::api::core::v1::Pod;
 use model::ConfigType;
 use render::NodeSpec;
@@ -120,6 +120,11 @@ pub(in crate::cluster) fn is_live_in(facts: &Facts, pod: &Pod, key: &str, desire
 pub(in crate::cluster) fn reporting_pod(facts: &Facts) -> Option<&Pod> {
     let names = brokers(&facts.cluster).map(|(pool, id)| Names(&facts.cluster).pod(pool, id));
     names.filter_map(|name| pods::find(facts, &name)).find(|pod| pods::is_ready(pod))
+}
+
+/// Whether the broker can end retention holds after a time. Only a broker with a bucket reports the key.
+pub(in crate::cluster) fn knows_retention_hold(configs: &BrokerConfigs) -> bool {
+    configs.known_keys.get(RemoteStorage::RETENTION_HOLD_KEY).is_some_and(Option::is_some)
 }
 
 /// Whether the broker stores the key of `spec.logLevel` without knowing it, as one of an older release does. It then hides the value.

@@ -13,7 +13,8 @@ use crate::cluster::Facts;
 use crate::recovery::overriding_key;
 
 /// The keys whose values follow from other fields of the spec.
-const DERIVED_KEYS: [&str; 3] = [LogLevel::KEY, MIN_ISR, crate::topics::policies::CONFIG_KEY];
+const DERIVED_KEYS: [&str; 4] =
+    [LogLevel::KEY, api::RemoteStorage::RETENTION_HOLD_KEY, MIN_ISR, crate::topics::policies::CONFIG_KEY];
 
 /// For `status.restore.inheritedConfig`; `None` until a broker has reported its defaults after the restore.
 pub(in crate::cluster) fn keys(facts: &Facts) -> Option<Vec<String>> {

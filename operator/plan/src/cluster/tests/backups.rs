@@ -289,6 +289,26 @@ fn a_recent_point_is_not_ready_if_it_is_incomplete_corrupt_or_unverified() {
 }
 
 #[test]
+fn the_time_of_retention_holds_changes_without_a_restart_and_an_old_image_is_named() {
+    let mut world = running(&format!("{BUCKET}, backup: true"), 1);
+    let key = api::RemoteStorage::RETENTION_HOLD_KEY;
+    let set_seconds = |world: &mut World, seconds| {
+        world.facts.cluster.spec.remote_storage.as_mut().unwrap().retention_hold_seconds = seconds;
+        assert_eq!(world.reconcile().restarts, []);
+        defaults(world).get(key).cloned()
+    };
+
+    world.facts.configs.as_mut().unwrap().known_keys.insert("ottla.remote.url".to_owned(), None);
+    assert_eq!(set_seconds(&mut world, Some(60)), None);
+    assert_eq!(world.health(), "False ImageTooOld Stalled");
+
+    world.facts.configs.as_mut().unwrap().known_keys.insert(key.to_owned(), Some(ConfigType::Long));
+    assert_eq!(set_seconds(&mut world, Some(60)).as_deref(), Some("60000"));
+    assert_eq!(set_seconds(&mut world, Some(0)).as_deref(), Some("0"));
+    assert_eq!(set_seconds(&mut world, None), None);
+}
+
+#[test]
 fn a_retention_hold_is_shown_until_it_is_released() {
     let mut world = restoring();
     let held = RestoreStatus {

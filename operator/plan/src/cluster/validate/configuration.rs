@@ -7,19 +7,31 @@ use render::NodeSpec;
 
 use super::known_keys;
 use crate::Reason;
-use crate::cluster::live::configuration::{PLUGIN_PREFIXES, has_prefix, ignores_log_level, running_spec};
+use crate::cluster::live::configuration::{
+    PLUGIN_PREFIXES, has_prefix, ignores_log_level, knows_retention_hold, running_spec,
+};
 use crate::cluster::live::{image, pods};
 use crate::cluster::names::{Names, broker_pools, node_ids};
 use crate::cluster::{Concern, Facts, Problem};
 
-/// The stall of a cluster whose brokers all run the requested image, and ignore `spec.logLevel`.
+/// The stall of a cluster whose brokers all run the requested image, and ignore a field that is set as a dynamic default.
 pub(in crate::cluster) fn image_too_old(facts: &Facts) -> Option<Problem> {
-    facts.cluster.spec.log_level?;
+    let spec = &facts.cluster.spec;
+    let configs = facts.configs.as_ref()?;
+    let has_bucket = configs.known_keys.contains_key("ottla.remote.url");
+
+    let field = if spec.log_level.is_some() && ignores_log_level(configs) {
+        "spec.logLevel"
+    } else if spec.retention_hold_ms().is_some() && has_bucket && !knows_retention_hold(configs) {
+        "spec.remoteStorage.retentionHoldSeconds"
+    } else {
+        return None;
+    };
+
     let is_upgraded = pods::all(facts).all(|(_, pod)| image::requested(pod) == Some(facts.image()));
-    (is_upgraded && ignores_log_level(facts.configs.as_ref()?)).then(|| {
+    is_upgraded.then(|| {
         let message = format!(
-            "spec.logLevel has no effect, because image {} is too old for it: set spec.image to a newer image, or \
-             remove spec.logLevel",
+            "{field} has no effect, because image {} is too old for it: set spec.image to a newer image, or remove {field}",
             facts.image()
         );
         Problem::stalled(Reason::ImageTooOld, message).concerning(Concern::Configuration)
