@@ -35,7 +35,7 @@ mod transactions;
 mod users;
 
 pub use attributed_topics::AttributedTopic;
-pub use backup::{BackupState, NamedPoint, Recovery, RestoreState};
+pub use backup::{BackupState, Erasure, NamedPoint, Recovery, RestoreState};
 pub use clients::{ClientConnection, ClientFilter, ConnectedClients, TopicUse};
 pub use cluster::{DescribedCluster, LogDir, LogDirReplica};
 pub use configs::{

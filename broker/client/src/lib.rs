@@ -32,7 +32,7 @@ pub use admin::{
     ClientFilter, ConfigEntry, ConfigResource, ConfigResourceType, ConfigSource, ConnectedClients,
     ControllerListener, CreateTopic, CreatedTopic, DelegationToken, DescribedCluster, DescribedGroup,
     DescribedMember, DescribedPartition, DescribedSession, DescribedTopic, DescribedTransaction,
-    ElectionType, Feature, FollowerLag, HangingTransaction, ListedGroup, ListedOffset, ListedPoint,
+    ElectionType, Erasure, Feature, FollowerLag, HangingTransaction, ListedGroup, ListedOffset, ListedPoint,
     ListedTransaction, LogDir, LogDirReplica, MirrorChange, MirrorMark, MirrorTopic, NamedPoint,
     NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PointPage, PointRequest, PointSummary,
     PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity, Reassignment, Recovery, RemoteProblem,

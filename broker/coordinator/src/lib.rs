@@ -40,6 +40,7 @@ pub use groups::share::partitions::StateChange;
 pub use handlers::administration::{GroupCounts, GroupOffsetsView};
 pub use handlers::consumer::heartbeat::validate_consumer_heartbeat;
 pub use handlers::misplaced::MisplacedOffset;
+pub use handlers::offset_fetch::OffsetsSnapshot;
 pub use handlers::share::heartbeat::is_share_member_id;
 pub use handlers::{offset_fetch, txn_offset_commit};
 pub use protocol::request::{

@@ -62,6 +62,16 @@ pub enum BackupKey {
     ErasedTime,
     /// The newest of the points that an administrator is deleting, until their folders are gone.
     Erasing,
+    /// The [`BackupKey::ErasedTime`] of the last erasure that has ended, and on further lines what it has left.
+    ErasureEnd,
+    /// The id of the last consistent cut that was taken.
+    Cut,
+    /// The name of the newest point and, unless it is consistent, the reason.
+    Consistency,
+    /// The time by which things in the bucket expire, which a wrong wall clock does not advance.
+    Clock,
+    /// Whether the bucket's owner has replied when this drill was told to take over; unset until it has been asked.
+    OwnerHasReplied,
     /// A pinned point that has failed its verification, and where.
     DamagedPin,
     /// The [`RestorePhase`] of a cluster that was created by a restore.
@@ -92,6 +102,8 @@ pub enum BackupKey {
     RestoreIsSuperseded,
     /// The generation of an owner that has replied, so that its later silence allows no takeover.
     RestoreLiveOwner,
+    /// Whether the restore has begun as a takeover, after the owner was silent or an administrator has confirmed it.
+    RestoreTakesOver,
     /// Whether the cluster has started empty, because its bucket had no backup to restore.
     RestoreFoundNothing,
 }
@@ -114,6 +126,11 @@ impl BackupKey {
             Self::Damage => "backup/damage",
             Self::ErasedTime => "backup/erased",
             Self::Erasing => "backup/erasing",
+            Self::ErasureEnd => "backup/erasure-end",
+            Self::Cut => "backup/cut",
+            Self::Consistency => "backup/consistency",
+            Self::Clock => "backup/clock",
+            Self::OwnerHasReplied => "backup/owner-replied",
             Self::DamagedPin => "backup/damaged-pin",
             Self::RestorePhase => "restore/phase",
             Self::RestorePoint => "restore/point",
@@ -129,6 +146,7 @@ impl BackupKey {
             Self::RestoreIsConditional => "restore/conditional",
             Self::RestoreIsSuperseded => "restore/superseded",
             Self::RestoreLiveOwner => "restore/live-owner",
+            Self::RestoreTakesOver => "restore/takeover",
             Self::RestoreFoundNothing => "restore/found-nothing",
         }
     }

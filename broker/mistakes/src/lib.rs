@@ -206,6 +206,28 @@ mistakes! {
         HeadForgetsItsManifests
         /// A sweep deletes the manifests of the points that were begun after it read the points.
         SweepIgnoresLaterPoints
+        /// A restore or a recovery commits a transaction whose marker it lacks.
+        TransactionWithoutItsEndIsCommitted
+        /// Transactions are committed while a recovery point notes its offsets.
+        CommitsAreNotPaused
+        /// The objects with records of a transaction that a recovery has aborted do not list it as aborted.
+        FootersAreNotAmended
+        /// A recovery point exists only if the listing has its folder.
+        PointsComeFromTheListingAlone
+        /// An object that the listing lacks counts as missing.
+        UnlistedObjectIsMissing
+        /// A sweep deletes only the objects that the listing has.
+        SweepDeletesOnlyListedObjects
+        /// A recovery point without objects counts as unfinished while the listing has its folder.
+        EmptiedFolderIsAnUnfinishedPoint
+        /// The topics that an earlier owner of the bucket has deleted are never removed.
+        MarksOfEarlierOwnersAreIgnored
+        /// Recovery points expire by the wall clock with which a broker has started.
+        ExpiryTrustsTheWallClock
+        /// A cluster that takes its bucket back keeps the other cluster's head, which lacks its tiered records.
+        HeadIsNotRebuilt
+        /// A replica deletes the records that another cluster has deleted from the head.
+        LogFollowsAnotherOwnersStart
     }
     ShareAndStreams {
         /// An acknowledgement is confirmed before it is stored.

@@ -4,6 +4,9 @@
 //! in the metadata log or in the bucket. The reasons are in `docs/decisions/0027-a-recovery-point-is-immutable.md`.
 
 mod cluster_restore;
+mod cut;
+mod cut_step;
+mod erasure;
 mod expiry;
 mod leader;
 mod listing;
@@ -167,25 +170,28 @@ impl<E: Env> Backup<E> {
         match duty {
             None => std::future::pending().await,
             Some(Duty::Restore) => Box::pin(self.restore()).await,
-            Some(Duty::CleanUp) => {
-                Box::pin(futures::future::join3(
-                    self.expiry_loop(),
-                    self.topic_restore_loop(),
-                    self.retention_hold_loop(),
-                ))
-                .await;
-            }
+            Some(Duty::CleanUp) => Box::pin(self.clean_up()).await,
             Some(Duty::BackUp) => {
-                Box::pin(futures::future::join5(
+                Box::pin(futures::future::join3(
                     self.point_loop(),
                     self.verification_loop(),
-                    self.expiry_loop(),
-                    self.topic_restore_loop(),
-                    self.retention_hold_loop(),
+                    self.clean_up(),
                 ))
                 .await;
             }
         }
+    }
+
+    /// The work that does not depend on whether the backup is on.
+    async fn clean_up(&self) {
+        futures::future::join5(
+            self.expiry_loop(),
+            self.erasure_loop(),
+            self.topic_restore_loop(),
+            self.retention_hold_loop(),
+            self.take_over_after_drill(),
+        )
+        .await;
     }
 
     async fn wait_until(&self, holds: impl Fn() -> bool) {

@@ -39,8 +39,8 @@ pub use context::NodeFailure;
 pub use coordinators::GroupPositions;
 pub use lifecycle::{ClusterView, LogDirView, Node, NodeView, PartitionView, RecordFailure, StartError};
 pub use metrics::{
-    ApiMetrics, Counter, DeadLetterMetrics, Durations, Gauge, Metrics, Phase, RemoteMetrics, RemoteRequests,
-    RequestTimes, Traffic, TrafficCounters, TrafficCounts, UserCounters, UserMetrics,
+    ApiMetrics, Counter, DeadLetterMetrics, Durations, Gauge, Metrics, PauseHistogram, Phase, RemoteMetrics,
+    RemoteRequests, RequestTimes, Traffic, TrafficCounters, TrafficCounts, UserCounters, UserMetrics,
 };
 pub use network::MemoryPoolView;
 pub use raft::{MetadataLogError, QuorumRole, QuorumState};

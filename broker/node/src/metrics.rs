@@ -145,6 +145,36 @@ pub struct RemoteMetrics {
     pub fetch: RemoteRequests,
     /// Deletions.
     pub delete: RemoteRequests,
+    /// Objects and recovery points that exist although a listing has lacked them.
+    pub unlisted_objects: Counter,
+    /// How long recovery points have delayed the commits of transactions.
+    pub commit_pauses: PauseHistogram,
+}
+
+/// The lengths of pauses, which last a second at most.
+#[derive(Debug, Default)]
+pub struct PauseHistogram {
+    /// For each of [`PauseHistogram::LIMITS_MS`], how many were no longer.
+    pub buckets: [Counter; Self::LIMITS_MS.len()],
+    /// How many there were.
+    pub count: Counter,
+    /// Their sum.
+    pub sum_micros: Counter,
+}
+
+impl PauseHistogram {
+    /// The upper limits of the buckets.
+    pub const LIMITS_MS: [u64; 10] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000];
+
+    pub(crate) fn record(&self, length: std::time::Duration) {
+        let micros = length.as_micros() as u64;
+        self.count.add(1);
+        self.sum_micros.add(micros);
+
+        for (bucket, limit_ms) in self.buckets.iter().zip(Self::LIMITS_MS) {
+            bucket.add(u64::from(micros <= limit_ms * 1000));
+        }
+    }
 }
 
 /// The requests of one kind.

@@ -56,8 +56,9 @@ use store::Store;
 use upload::{UploadState, Uploads};
 
 pub(crate) use self::restore::{Adoption, LogExtent, Recovery, Tail, topic_restore_end};
+pub(crate) use collect::{PointParts, Remainder, RemainderState};
 pub use ownership::RemoteStatus;
-pub(crate) use ownership::takeover_advice;
+pub(crate) use ownership::{QueryPatience, takeover_advice};
 pub(crate) use read::{RemoteRead, TimeQuery, restore_end, restore_points};
 pub use remote::{RemoteError, RemoteErrorKind};
 pub use status::RemoteView;
@@ -116,6 +117,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             raft: Arc::clone(raft),
             metadata: Arc::clone(metadata),
             config,
+            clock: Default::default(),
         });
         let partitions = Arc::new(Partitions::new(logs));
 

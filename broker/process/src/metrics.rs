@@ -34,6 +34,11 @@ impl Text {
         self.family(name, help, "summary")
     }
 
+    /// Starts a family of histograms: cumulative buckets, a count and a sum.
+    pub fn histogram(&mut self, name: &str, help: &str) -> Family<'_> {
+        self.family(name, help, "histogram")
+    }
+
     fn family(&mut self, name: &str, help: &str, kind: &str) -> Family<'_> {
         put(&mut self.0, format_args!("# HELP {name} {help}\n# TYPE {name} {kind}\n"));
         Family { out: &mut self.0, name: name.to_owned() }
@@ -56,12 +61,17 @@ impl Family<'_> {
         self.line("", labels, &value)
     }
 
-    /// Adds the `_count` sample of a summary.
+    /// Adds a `_bucket` sample of a histogram, for the values up to `limit`.
+    pub fn bucket(&mut self, limit: impl Display, count: u64) -> &mut Self {
+        self.line("_bucket", &[("le", &limit)], &count)
+    }
+
+    /// Adds the `_count` sample of a summary or histogram.
     pub fn count(&mut self, labels: &Labels<'_>, value: impl Display) -> &mut Self {
         self.line("_count", labels, &value)
     }
 
-    /// Adds the `_sum` sample of a summary.
+    /// Adds the `_sum` sample of a summary or histogram.
     pub fn sum(&mut self, labels: &Labels<'_>, value: impl Display) -> &mut Self {
         self.line("_sum", labels, &value)
     }

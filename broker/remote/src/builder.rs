@@ -20,24 +20,23 @@ pub struct EndState {
     pub aborted: Vec<AbortedTransaction>,
 }
 
-impl EndState {
-    /// The markers that a log has lost, if `producers` is its state. Only records below the last stable offset are
-    /// uploaded, so a transaction that began among them has ended.
-    pub fn lost_markers(&self, producers: &ProducerState) -> Vec<TransactionMarker> {
-        let markers = producers.entries().filter_map(|(producer_id, entry)| {
-            entry.transaction_first_offset.filter(|first| *first < self.offset)?;
-            let is_abort =
-                |it: &AbortedTransaction| it.producer_id == producer_id && it.last_offset >= self.offset;
-            Some(TransactionMarker {
-                producer_id,
-                producer_epoch: entry.epoch,
-                coordinator_epoch: entry.coordinator_epoch,
-                is_commit: !self.aborted.iter().any(is_abort),
-                has_bumped_epoch: false,
-            })
-        });
-        markers.collect()
-    }
+/// The markers for the transactions that a log has open although they began before `uploaded_end`. Only records below the
+/// last stable offset are uploaded, so these have ended, and no coordinator will send their markers again.
+///
+/// All are aborted, even those that the original log has committed. Their last records may be lost with the marker, and a
+/// commit would show a part of a transaction as the whole.
+pub fn lost_markers(producers: &ProducerState, uploaded_end: Offset) -> Vec<TransactionMarker> {
+    let markers = producers.entries().filter_map(|(producer_id, entry)| {
+        entry.transaction_first_offset.filter(|first| *first < uploaded_end)?;
+        Some(TransactionMarker {
+            producer_id,
+            producer_epoch: entry.epoch,
+            coordinator_epoch: entry.coordinator_epoch,
+            is_commit: false,
+            has_bumped_epoch: false,
+        })
+    });
+    markers.collect()
 }
 
 /// Whether the first batch at or after `offset` is not as it was appended there.

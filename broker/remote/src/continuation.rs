@@ -8,7 +8,15 @@ use crate::{Entry, Head};
 
 /// The `saved` head of a point, with the objects of the `live` head that continue it. `objects` are consecutive objects of
 /// `live`, from the first one that ends at or after the end of `saved`.
-pub fn continued(saved: &Head, live: &Head, objects: &[Entry]) -> Head {
+///
+/// Only the owner of the point's `generation` continues it. A later owner may have begun from an earlier point, so its
+/// records follow this point's in some partitions and replace them in others.
+pub fn continued(saved: &Head, live: &Head, objects: &[Entry], generation: u32) -> Head {
+    let own_count = objects.iter().take_while(|object| object.writer.generation <= generation).count();
+    let objects = &objects[..own_count];
+    if objects.is_empty() && live.writer.generation > generation {
+        return saved.clone();
+    }
     if saved.objects.is_empty() {
         return after_empty_log(saved, live, objects);
     }

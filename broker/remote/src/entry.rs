@@ -5,6 +5,7 @@ use std::ops::Range;
 use bytes::{Buf, BufMut, Bytes};
 use model::retention::Span;
 use model::{LeaderEpoch, Offset, TimestampMs};
+use storage::AbortedTransaction;
 
 use crate::codec::{self, FormatError, require};
 use crate::keys::{ObjectKind, ObjectName};
@@ -84,6 +85,29 @@ impl Entry {
     pub fn snapshot_range(&self) -> Range<u64> {
         let start = self.footer_range().end;
         start..start + u64::from(self.snapshot_bytes)
+    }
+
+    /// A copy of the verified data `object` whose footer also lists these transactions as aborted, with its entry. They
+    /// replace what the footer has said about the same transactions.
+    pub fn amended(
+        &self,
+        object: &Bytes,
+        aborted: &[AbortedTransaction],
+        (writer, random): (Writer, u64),
+    ) -> Result<(Self, Vec<Bytes>), FormatError> {
+        let part = |range: Range<u64>| object.slice(range.start as usize..range.end as usize);
+        let mut footer = crate::Footer::decode(&part(self.footer_range()), self)?;
+
+        for transaction in aborted.iter().filter(|it| it.overlaps(&(self.start..self.end))) {
+            let id = (transaction.producer_id, transaction.first_offset);
+            footer.aborted.retain(|known| (known.producer_id, known.first_offset) != id);
+            footer.aborted.push(*transaction);
+        }
+        footer.aborted.sort_by_key(|it| (it.last_offset, it.first_offset));
+
+        let footer = footer.encode(random);
+        let entry = Self { writer, random, footer_bytes: footer.len() as u32, ..*self };
+        Ok((entry, vec![part(0..self.data_bytes), footer, part(self.snapshot_range())]))
     }
 
     /// Checks every byte of the data object that it describes.

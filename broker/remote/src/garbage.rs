@@ -71,7 +71,8 @@ pub struct FolderListing {
     pub objects: BTreeSet<ObjectName>,
     /// The manifests.
     pub manifests: Vec<ManifestName>,
-    conflicts: Vec<String>,
+    /// Conflicts and former heads, which matter only until a sweep may delete.
+    notes: Vec<String>,
 }
 
 impl FolderListing {
@@ -81,8 +82,8 @@ impl FolderListing {
             self.objects.insert(object);
         } else if let Some(manifest) = ManifestName::parse(name) {
             self.manifests.push(manifest);
-        } else if name.starts_with(keys::CONFLICT) {
-            self.conflicts.push(name.to_owned());
+        } else if name.starts_with(keys::CONFLICT) || name == keys::FORMER_HEAD {
+            self.notes.push(name.to_owned());
         } else if name == keys::HEAD {
             self.has_head = true;
         }
@@ -91,27 +92,32 @@ impl FolderListing {
 
 /// Finds the garbage in one partition's folder, by mark and sweep.
 ///
-/// 1. Every listed object begins as a candidate.
-/// 2. The head, and each manifest that a point needs, keep the objects that they name.
-/// 3. Each page that one of them names keeps its objects.
-/// 4. The remaining candidates are garbage, and so are the other manifests.
+/// 1. The head, and each manifest that a point needs, keep the objects that they reference.
+/// 2. Each page that one of them references keeps its objects.
+/// 3. The other manifests are *released*, and so are the objects that they and their pages reference.
+/// 4. The listed and the released objects are garbage, unless they are kept.
 ///
-/// A manifest or page that is needed, but was not read, keeps every object that it could name. So the caller cannot lose
-/// an object by skipping a step, and damage never spreads.
+/// A manifest or page that is needed, but was not read, keeps every object that it could reference. So the caller cannot lose
+/// an object by skipping a step, and damage never spreads. Step 3 matters only if the listing lacks objects.
 pub struct FolderSweep {
     folder: String,
-    candidates: BTreeSet<ObjectName>,
-    /// The listed manifests that points need.
-    needed_manifests: Vec<ManifestName>,
-    /// The end offsets of the needed manifests that were not read so far, by their random numbers.
-    unread_manifests: BTreeMap<u64, Offset>,
+    writer: Writer,
+    /// The objects that are known to exist.
+    existing: BTreeSet<ObjectName>,
+    existing_manifests: BTreeSet<ManifestName>,
+    kept: BTreeSet<ObjectName>,
+    released: BTreeSet<ObjectName>,
+    /// The needed manifests that were not read so far, with their end offsets.
+    unread_manifests: BTreeMap<ManifestName, Offset>,
     unread_pages: BTreeMap<ObjectName, Entry>,
-    /// Manifests and conflicts that are garbage in any case.
-    obsolete_keys: Vec<String>,
-    /// That of the head, if there is one.
+    released_manifests: BTreeSet<ManifestName>,
+    released_pages: BTreeMap<ObjectName, Entry>,
+    notes: Vec<String>,
+    /// The fingerprint of the current head; `None` for a deleted topic.
     fingerprint: Option<u64>,
     has_manifests: bool,
     has_outdated_manifests: bool,
+    is_listing_incomplete: bool,
 }
 
 /// What a [`FolderSweep`] has found.
@@ -119,11 +125,17 @@ pub struct FolderSweep {
 pub struct SweepOutcome {
     /// What may be deleted, once the head was written again. That write fails if the head has changed since the listing,
     /// and makes all earlier writes fail that are still on their way.
+    ///
+    /// Data comes before the pages and manifests through which an interrupted deletion finds it again.
     pub garbage: Vec<Garbage>,
     /// Whether points need any manifest of the partition.
     pub has_manifests: bool,
-    /// Whether it has kept more than the head names, so that a later sweep may find garbage although the head is the same.
+    /// Whether it has kept more than the head references, so that a later sweep may find garbage although the head is the same.
     pub has_kept_more: bool,
+    /// Whether a needed manifest or page could not be read.
+    pub has_unread: bool,
+    /// Whether an object exists that the listing lacks. There may then be more garbage.
+    pub is_listing_incomplete: bool,
 }
 
 impl FolderSweep {
@@ -137,93 +149,146 @@ impl FolderSweep {
         later_points: LaterPoints,
     ) -> Self {
         assert!(head.is_some() || !listing.has_head, "a sweep ignores the head of {partition:?}");
-        let folder = keys::partition(partition.0, partition.1);
 
         let mut unread_manifests = points.named_manifests(partition);
-        let mut needed_manifests = Vec::new();
-        let mut obsolete_keys =
-            Vec::from_iter(listing.conflicts.iter().map(|name| format!("{folder}{name}")));
-        for manifest in listing.manifests {
-            if unread_manifests.contains_key(&manifest.random) || points.is_undecided(&manifest, later_points)
-            {
-                unread_manifests.entry(manifest.random).or_insert(Offset(i64::MAX));
-                needed_manifests.push(manifest);
-            } else {
-                obsolete_keys.push(manifest.key(&folder));
-            }
+        for manifest in listing.manifests.iter().filter(|it| points.is_undecided(it, later_points)) {
+            unread_manifests.entry(manifest.clone()).or_insert(Offset(i64::MAX));
         }
 
-        let mut candidates = listing.objects;
-        candidates.retain(|name| name.writer <= writer);
+        let known_manifests = listing.manifests.iter().cloned().chain(points.released_manifests(partition));
+        let released_manifests = known_manifests
+            .filter(|it| !unread_manifests.contains_key(it) && !points.is_undecided(it, later_points))
+            .collect();
 
         let mut sweep = Self {
-            folder,
-            candidates,
-            needed_manifests,
+            folder: keys::partition(partition.0, partition.1),
+            writer,
+            existing: listing.objects,
+            existing_manifests: listing.manifests.into_iter().collect(),
+            kept: BTreeSet::new(),
+            released: BTreeSet::new(),
             has_manifests: !unread_manifests.is_empty(),
             unread_manifests,
             unread_pages: BTreeMap::new(),
-            obsolete_keys,
+            released_manifests,
+            released_pages: BTreeMap::new(),
+            notes: listing.notes,
             fingerprint: head.map(Head::fingerprint),
             has_outdated_manifests: false,
+            is_listing_incomplete: false,
         };
         if let Some(head) = head {
-            sweep.keep_named(head);
+            sweep.keep_referenced(head);
         }
         sweep
     }
 
-    /// The manifests to read first.
+    /// The manifests to read for step 1, whether the listing has them or not.
     pub fn needed_manifests(&self) -> Vec<ManifestName> {
-        self.needed_manifests.clone()
+        self.unread_manifests.keys().cloned().collect()
     }
 
-    /// Keeps what one of those names.
-    pub fn keep_manifest(&mut self, manifest: &Head) {
-        self.unread_manifests.remove(&manifest.random);
-        self.has_outdated_manifests |= Some(manifest.fingerprint()) != self.fingerprint;
-        self.keep_named(manifest);
-    }
-
-    fn keep_named(&mut self, head: &Head) {
-        for name in direct_names(head) {
-            self.candidates.remove(&name);
+    /// Marks every object that a needed manifest references as live.
+    pub fn keep_manifest(&mut self, name: &ManifestName, manifest: &Head) {
+        self.is_listing_incomplete |= self.existing_manifests.insert(name.clone());
+        // An object with another content than its name says is as good as unread.
+        if manifest.random == name.random {
+            self.unread_manifests.remove(name);
         }
-        self.unread_pages.extend(head.pages.iter().map(|page| (page.name(ObjectKind::Page), *page)));
+        self.has_outdated_manifests |= Some(manifest.fingerprint()) != self.fingerprint;
+        self.keep_referenced(manifest);
     }
 
-    /// The pages to read after the manifests.
+    fn keep_referenced(&mut self, head: &Head) {
+        let new_pages = named_pages(head).filter(|(name, _)| !self.kept.contains(name));
+        self.unread_pages.extend(new_pages);
+        self.kept.extend(direct_names(head));
+    }
+
+    /// The pages to read for step 2.
     pub fn needed_pages(&self) -> Vec<Entry> {
         self.unread_pages.values().copied().collect()
     }
 
-    /// Keeps what one of those names.
+    /// Marks every object that a needed page references as live.
     pub fn keep_page(&mut self, entry: &Entry, page: &Page) {
         self.unread_pages.remove(&entry.name(ObjectKind::Page));
-        for object in &page.0 {
-            self.candidates.remove(&object.name(ObjectKind::Data));
-        }
+        self.kept.extend(page.0.iter().map(|object| object.name(ObjectKind::Data)));
+    }
+
+    /// The manifests to read for step 3. Some may be deleted already.
+    pub fn released_manifests(&self) -> Vec<ManifestName> {
+        self.released_manifests.iter().cloned().collect()
+    }
+
+    /// Releases every object that one of the released manifests references.
+    pub fn release_manifest(&mut self, name: &ManifestName, manifest: &Head) {
+        self.is_listing_incomplete |= self.existing_manifests.insert(name.clone());
+        self.release_head(manifest);
+    }
+
+    /// Releases every object that a head references, such as that of a deleted topic.
+    pub fn release_head(&mut self, head: &Head) {
+        self.released.extend(direct_names(head));
+        self.released_pages.extend(named_pages(head));
+    }
+
+    /// The pages to read after the released manifests.
+    pub fn released_pages(&self) -> Vec<Entry> {
+        self.released_pages
+            .iter()
+            .filter(|(name, _)| !self.kept.contains(name))
+            .map(|(_, page)| *page)
+            .collect()
+    }
+
+    /// Releases every object that one of the released pages references.
+    pub fn release_page(&mut self, page: &Page) {
+        self.released.extend(page.0.iter().map(|object| object.name(ObjectKind::Data)));
+    }
+
+    /// The released objects that the listing lacks. Each is either deleted already, or must be [found](Self::add_found).
+    pub fn unlisted_objects(&self) -> Vec<ObjectName> {
+        let is_unknown = |name: &&ObjectName| !self.existing.contains(name) && !self.kept.contains(name);
+        self.released.iter().filter(is_unknown).copied().collect()
+    }
+
+    /// Adds an object that exists although the listing lacks it.
+    pub fn add_found(&mut self, name: ObjectName) {
+        self.is_listing_incomplete |= self.existing.insert(name);
     }
 
     /// Ends the sweep.
-    pub fn finish(mut self) -> SweepOutcome {
+    pub fn finish(self) -> SweepOutcome {
         let unknown_end = self.unread_manifests.values().max();
-        if let Some(end) = unknown_end {
-            self.candidates.retain(|name| name.start >= *end);
-        }
-        for page in self.unread_pages.values() {
-            self.candidates.retain(|name| !(page.start..page.end).contains(&name.start));
-        }
+        let may_be_referenced = |name: &ObjectName| {
+            unknown_end.is_some_and(|end| name.start < *end)
+                || self.unread_pages.values().any(|page| (page.start..page.end).contains(&name.start))
+        };
 
-        let objects = self.candidates.iter().map(|name| format!("{}{name}", self.folder));
+        let mut objects = Vec::from_iter(self.existing.difference(&self.kept));
+        objects.retain(|name| name.writer <= self.writer && !may_be_referenced(name));
+        objects.sort_by_key(|name| name.kind);
+
+        let manifests = self.released_manifests.intersection(&self.existing_manifests);
+        let keys = objects.iter().map(|name| format!("{}{name}", self.folder));
+        let keys = keys
+            .chain(manifests.map(|name| name.key(&self.folder)))
+            .chain(self.notes.iter().map(|name| format!("{}{name}", self.folder)));
+
+        let has_unread = unknown_end.is_some() || !self.unread_pages.is_empty();
         SweepOutcome {
-            garbage: self.obsolete_keys.into_iter().chain(objects).map(Garbage).collect(),
+            garbage: keys.map(Garbage).collect(),
             has_manifests: self.has_manifests,
-            has_kept_more: self.has_outdated_manifests
-                || unknown_end.is_some()
-                || !self.unread_pages.is_empty(),
+            has_kept_more: self.has_outdated_manifests || has_unread,
+            has_unread,
+            is_listing_incomplete: self.is_listing_incomplete,
         }
     }
+}
+
+fn named_pages(head: &Head) -> impl Iterator<Item = (ObjectName, Entry)> {
+    head.pages.iter().map(|page| (page.name(ObjectKind::Page), *page))
 }
 
 /// The pages and objects that a head names itself.

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{Offset, Uuid};
 
-use crate::{ManifestName, PointContent, PointTopic};
+use crate::{ManifestName, PointContent, PointPartition, PointTopic};
 
 /// A topic's id and a partition's index.
 pub type PartitionId = (Uuid, i32);
@@ -32,14 +32,26 @@ pub struct KeptPoints {
     newest_unreadable: Option<String>,
     unfinished: BTreeSet<String>,
     partitions: BTreeMap<PartitionId, Named>,
+    /// The points in the names of manifests. Thousands of manifests share each, so they only have its position.
+    manifest_points: Vec<String>,
 }
 
 #[derive(Debug, Default)]
 struct Named {
-    /// The random number and the end offset of each manifest.
-    manifests: Vec<(u64, Offset)>,
+    /// The manifests that complete points reference.
+    manifests: Vec<Reference>,
+    /// The manifests that revoked points have referenced.
+    released: Vec<Reference>,
     /// Whether a point has no manifest of the partition, so that its restore takes the head.
     needs_head: bool,
+}
+
+/// A manifest and its end offset, in little memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Reference {
+    point_position: usize,
+    random: u64,
+    end: Offset,
 }
 
 impl KeptPoints {
@@ -62,15 +74,25 @@ impl KeptPoints {
                 named.needs_head |=
                     matches!(partition.content, PointContent::LowerBound | PointContent::Absent);
 
-                let manifest = partition.manifest().map(|manifest| (manifest.random, partition.end));
-                if manifest.as_ref() != named.manifests.last() {
-                    named.manifests.extend(manifest);
-                }
+                add_reference(&mut named.manifests, &mut self.manifest_points, partition);
             }
         }
     }
 
-    /// Adds a point without `complete`.
+    /// Adds a point that is being deleted, with the topics that it still has. It keeps nothing, but shows a sweep its
+    /// manifests.
+    pub fn add_revoked(&mut self, name: &str, topics: &[PointTopic]) {
+        self.advance_to(name);
+
+        for topic in topics {
+            for (index, partition) in (0..).zip(&topic.partitions) {
+                let Some(named) = self.partitions.get_mut(&(topic.id, index)) else { continue };
+                add_reference(&mut named.released, &mut self.manifest_points, partition);
+            }
+        }
+    }
+
+    /// Adds a point that was begun, and has no `complete`.
     pub fn add_unfinished(&mut self, name: &str) {
         self.advance_to(name);
         self.unfinished.insert(name.to_owned());
@@ -107,9 +129,21 @@ impl KeptPoints {
         self.needs_head(partition) || !self.partitions[&partition].manifests.is_empty()
     }
 
-    /// The end offsets of the manifests that complete points name of a covered partition, by their random numbers.
-    pub(crate) fn named_manifests(&self, partition: PartitionId) -> BTreeMap<u64, Offset> {
-        self.partitions[&partition].manifests.iter().copied().collect()
+    /// The manifests that complete points reference of a covered partition, with their end offsets.
+    pub(crate) fn named_manifests(&self, partition: PartitionId) -> BTreeMap<ManifestName, Offset> {
+        self.partitions[&partition].manifests.iter().map(|it| (self.manifest_name(it), it.end)).collect()
+    }
+
+    /// The manifests that revoked points have referenced of a covered partition. Other points may still do so.
+    pub(crate) fn released_manifests(&self, partition: PartitionId) -> impl Iterator<Item = ManifestName> {
+        self.partitions[&partition].released.iter().map(|it| self.manifest_name(it))
+    }
+
+    fn manifest_name(&self, reference: &Reference) -> ManifestName {
+        ManifestName {
+            point: self.manifest_points[reference.point_position].clone(),
+            random: reference.random,
+        }
     }
 
     /// Whether a point that was not read, or is not complete yet, may name a manifest.
@@ -118,4 +152,19 @@ impl KeptPoints {
         let may_be_later = later_points == LaterPoints::Possible && point > self.newest_complete.as_ref();
         may_be_later || point <= self.newest_unreadable.as_ref() || self.unfinished.contains(&manifest.point)
     }
+}
+
+/// Adds a partition's manifest, unless the previous point has had the same.
+fn add_reference(references: &mut Vec<Reference>, points: &mut Vec<String>, partition: &PointPartition) {
+    let Some(manifest) = partition.manifest() else { return };
+    if references.last().is_some_and(|last| last.random == manifest.random) {
+        return;
+    }
+
+    // A new manifest was nearly always written for the point that is being added.
+    let point_position = points.iter().rposition(|point| *point == manifest.point).unwrap_or_else(|| {
+        points.push(manifest.point.clone());
+        points.len() - 1
+    });
+    references.push(Reference { point_position, random: manifest.random, end: partition.end });
 }

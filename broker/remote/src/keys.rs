@@ -14,6 +14,8 @@ pub const OWNER_QUERY: &str = "owner-query";
 pub const OWNER_REPLY: &str = "owner-reply";
 /// The [`Pins`](crate::Pins).
 pub const PINS: &str = "pins";
+/// The [`PointIndex`](crate::PointIndex).
+pub const POINT_INDEX: &str = "point-index";
 /// The folder of all topics.
 pub const TOPICS: &str = "topics/";
 /// The folder of all recovery points.
@@ -22,6 +24,8 @@ pub const POINTS: &str = "points/";
 pub const PROBES: &str = "probes/";
 /// The [`Head`](crate::Head), in a partition's folder.
 pub const HEAD: &str = "head";
+/// The [`Head`](crate::Head) from which a takeover has discarded records, in a partition's folder.
+pub const FORMER_HEAD: &str = "former-head";
 /// The [`DeletionMark`](crate::DeletionMark), in a topic's folder.
 pub const DELETED: &str = "deleted";
 
@@ -41,6 +45,16 @@ pub fn point(name: &str) -> String {
 /// The [`RecoveryPoint`](crate::RecoveryPoint). A folder without it is unfinished or being deleted.
 pub fn point_complete(name: &str) -> String {
     format!("{POINTS}{name}/complete")
+}
+
+/// The [`PointCut`](crate::PointCut).
+pub fn point_cut(name: &str) -> String {
+    format!("{POINTS}{name}/cut")
+}
+
+/// The first object that is written for a recovery point. Every release writes it before any manifest.
+pub fn point_beginning(name: &str) -> String {
+    point_part(name, Section::Metadata, 0)
 }
 
 /// One part of a recovery point.

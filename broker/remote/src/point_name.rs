@@ -1,4 +1,7 @@
-//! The names of recovery points, which sort by age, and how a restore chooses one.
+//! The names of recovery points, and how a restore chooses one.
+//!
+//! Names give the points' order, but not their times. A name has the latest time that any point so far has had, so after a
+//! clock that was ahead, names stay in the future. Only [`RecoveryPoint::time`] says when a point was begun.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,6 +12,8 @@ use crate::RecoveryPoint;
 
 /// The length of a name's time, such as `20270131T120000Z`.
 const TIME_LEN: usize = 16;
+/// How far the clocks of two machines may differ without one being wrong.
+const CLOCK_SKEW_MAX_MS: i64 = 5000;
 
 /// Whether `text` is `shape` with a decimal digit for each `9`, and a hexadecimal one for each `f`.
 fn has_shape(text: &str, shape: &str) -> bool {
@@ -38,6 +43,30 @@ pub fn point_name(time: TimestampMs, newest: Option<&str>, random: u64) -> Strin
     }
 }
 
+/// Whether only a wrong clock can have shown `time` so far.
+pub fn is_in_future(time: TimestampMs, now: TimestampMs) -> bool {
+    time.0 > now.0.saturating_add(CLOCK_SKEW_MAX_MS)
+}
+
+/// Whether a point's name is clearly after `time`.
+pub fn has_future_name(name: &str, time: TimestampMs) -> bool {
+    let latest = TimestampMs(time.0.saturating_add(CLOCK_SKEW_MAX_MS));
+    name[..TIME_LEN] > point_name(latest, None, 0)[..TIME_LEN]
+}
+
+/// Whether the later of two points may have got its name from the other, and not from its clock.
+pub fn has_same_name_time(one: &str, other: &str) -> bool {
+    one[..TIME_LEN] == other[..TIME_LEN]
+}
+
+impl RecoveryPoint {
+    /// Whether an earlier point has a later time, which may have been the right one. This point may then be newer than it
+    /// says. If that time is still in the future, it is the wrong one.
+    pub fn is_backdated(&self, now: TimestampMs) -> bool {
+        has_future_name(&self.name, self.time) && !has_future_name(&self.name, now)
+    }
+}
+
 /// Which recovery point to restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PointChoice {
@@ -55,7 +84,20 @@ pub enum PointChoice {
 }
 
 impl PointChoice {
-    /// Whether the point with this name may be chosen. The last complete one of those is.
+    /// Whether it depends on the points' times.
+    pub fn is_time(&self) -> bool {
+        matches!(self, Self::Before(_) | Self::At(_))
+    }
+
+    /// Whether a point may be chosen by its own time, whatever its name says.
+    pub fn accepts(&self, point: &RecoveryPoint) -> bool {
+        if !self.is_time() {
+            return self.allows(&point.name);
+        }
+        self.allows(&point_name(point.time, None, 0)) && !self.is_too_early_for(point)
+    }
+
+    /// Whether a name alone shows that its point may be chosen.
     pub fn allows(&self, name: &str) -> bool {
         is_point_name(name)
             && match self {
@@ -68,7 +110,7 @@ impl PointChoice {
     }
 
     /// Whether an allowed point was still being written after the chosen second, so that it may have a later mistake.
-    pub fn is_too_early_for(&self, point: &RecoveryPoint) -> bool {
+    fn is_too_early_for(&self, point: &RecoveryPoint) -> bool {
         if let Self::At(time) = self {
             return point.time != *time && point.finished() > *time;
         }

@@ -6,6 +6,9 @@
 //! - It is the first whole point of one of the last hours, days or weeks. Only those with points count, so an outage expires none.
 //! - It is pinned, or the caller protects it.
 //! - An unfinished point follows it, which may take its manifests.
+//!
+//! The points' order is certain, and their times are not. Where the two contradict each other, every possible reading keeps
+//! its points.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -44,6 +47,16 @@ pub enum PointState {
     Unreadable,
 }
 
+impl PointState {
+    /// The time that a complete point has recorded.
+    fn time(self) -> Option<TimestampMs> {
+        match self {
+            Self::Whole(time) | Self::Limited(time) => Some(time),
+            Self::Unfinished | Self::Abandoned | Self::Unreadable => None,
+        }
+    }
+}
+
 impl From<&RecoveryPoint> for PointState {
     fn from(point: &RecoveryPoint) -> Self {
         let is_whole = point.details.as_ref().is_some_and(|details| details.lacking_count() == 0);
@@ -77,12 +90,14 @@ impl PointRetention {
 
         let delay_ms = i64::try_from(self.delay.as_millis()).unwrap_or(i64::MAX);
         let is_older = |time: TimestampMs, age_ms: i64| now.0.saturating_sub(time.0).max(0) >= age_ms;
-        let periodic = self.periodic(points);
+        let latest_times = latest_times(points, now);
+        let mut periodic = self.periodic(points, &latest_times);
+        periodic.extend(self.periodic(points, &earliest_times(points, now)));
 
         let mut expired = Vec::new();
         let mut successor_time = None;
         let mut precedes_unfinished = false;
-        for ListedPoint { name, state } in points.iter().rev() {
+        for (ListedPoint { name, state }, time) in points.iter().zip(latest_times).rev() {
             let has_expired = match *state {
                 PointState::Abandoned => true,
                 PointState::Unfinished => {
@@ -94,7 +109,7 @@ impl PointRetention {
                     Some(time) => is_older(time, delay_ms.max(self.periods_span_ms())),
                     None => !self.keeps_newest,
                 },
-                PointState::Whole(time) | PointState::Limited(time) => {
+                PointState::Whole(_) | PointState::Limited(_) => {
                     let is_past_delay = match successor_time.replace(time) {
                         Some(successor) => is_older(successor, delay_ms),
                         None => !self.keeps_newest && is_older(time, delay_ms),
@@ -122,12 +137,11 @@ impl PointRetention {
         self.periods().into_iter().map(|(period_ms, count)| period_ms * i64::from(count)).fold(0, i64::max)
     }
 
-    /// The points that are the first of a kept period.
-    fn periodic<'a>(&self, points: &'a [ListedPoint]) -> BTreeSet<&'a str> {
-        let complete = Vec::from_iter(points.iter().filter_map(|point| match point.state {
-            PointState::Whole(time) | PointState::Limited(time) => Some((point, time)),
-            _ => None,
-        }));
+    /// The points that are the first of a kept period, if they have these `times`.
+    fn periodic<'a>(&self, points: &'a [ListedPoint], times: &[TimestampMs]) -> BTreeSet<&'a str> {
+        assert!(times.is_sorted(), "the corrected times of the points are not in order");
+        let dated = points.iter().zip(times.iter().copied());
+        let complete = Vec::from_iter(dated.filter(|(point, _)| point.state.time().is_some()));
 
         let mut kept = BTreeSet::new();
         for (period_ms, count) in self.periods() {
@@ -141,4 +155,36 @@ impl PointRetention {
         }
         kept
     }
+}
+
+/// Each point's time if the clocks that went back were right: no point is newer than a later one, or than `now`.
+fn earliest_times(points: &[ListedPoint], now: TimestampMs) -> Vec<TimestampMs> {
+    let recorded = points.iter().map(|point| point.state.time());
+    capped_by_successors(recorded, now)
+}
+
+/// Each point's time if the clocks that went back were wrong: no point is older than an earlier one. A time in the future
+/// does not count, or it would keep all later points until then.
+fn latest_times(points: &[ListedPoint], now: TimestampMs) -> Vec<TimestampMs> {
+    let mut latest = TimestampMs(i64::MIN);
+    let raised = Vec::from_iter(points.iter().map(|point| {
+        let time = point.state.time().filter(|time| *time <= now)?;
+        latest = latest.max(time);
+        Some(latest)
+    }));
+    capped_by_successors(raised.into_iter(), now)
+}
+
+/// A point without a time gets that of its successor.
+fn capped_by_successors(
+    times: impl DoubleEndedIterator<Item = Option<TimestampMs>>,
+    now: TimestampMs,
+) -> Vec<TimestampMs> {
+    let mut cap = now;
+    let mut capped = Vec::from_iter(times.rev().map(|time| {
+        cap = cap.min(time.unwrap_or(cap));
+        cap
+    }));
+    capped.reverse();
+    capped
 }

@@ -77,7 +77,7 @@ fn every_changed_or_missing_byte_is_detected() {
 }
 
 #[test]
-fn the_outcome_of_an_open_transaction_is_carried_to_later_objects() {
+fn an_abort_is_carried_to_later_objects_and_no_lost_marker_commits() {
     let first_offset = Offset(1);
     let last_offset = Offset(9);
     let last_stable_offset = Offset(2);
@@ -85,9 +85,12 @@ fn the_outcome_of_an_open_transaction_is_carried_to_later_objects() {
         AbortedTransaction { producer_id: ProducerId(1), first_offset, last_offset, last_stable_offset };
     let state = object(2..3, object(1..2, EndState::default(), &[abort]).state, &[]).state;
     let later = object(3..4, state.clone(), &[]).state.producers;
-    let outcomes: Vec<_> =
-        state.lost_markers(&later).iter().map(|it| (it.producer_id.0, it.is_commit)).collect();
-    assert_eq!(outcomes, [(1, false), (2, true)]);
+    assert_eq!(state.aborted, [abort]);
+
+    // The original has committed the second, and the third has not ended.
+    let outcomes =
+        Vec::from_iter(lost_markers(&later, state.offset).iter().map(|it| (it.producer_id.0, it.is_commit)));
+    assert_eq!(outcomes, [(1, false), (2, false)]);
 }
 
 #[test]

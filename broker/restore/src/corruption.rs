@@ -110,7 +110,13 @@ impl Reader<'_> {
     ) -> Result<(), Stop> {
         let stop = |error| Stop::at(entry, entry.end.plus(-1), error);
         if !listing.objects.contains(&entry.name(ObjectKind::Data)) {
-            return Err(stop(RemoteError::missing(&entry.data_key(folder))));
+            // The listing only saves requests. Some stores leave out objects that they serve.
+            let key = entry.data_key(folder);
+            mistakes::inject!(UnlistedObjectIsMissing => return Err(stop(RemoteError::missing(&key))));
+            if !self.exists(&key).await.map_err(stop)? {
+                return Err(stop(RemoteError::missing(&key)));
+            }
+            self.store.note_incomplete_listing(folder);
         }
 
         let is_read = |offsets: std::ops::Range<Offset>| match reading {

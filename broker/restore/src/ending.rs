@@ -1,11 +1,11 @@
 //! How a restored log ends: which transactions are open there, and which objects can stay as they are.
 //!
-//! An object's footer says how its transactions have ended in the original log. The restored log gives an open transaction
-//! another marker, so its leader downloads every object that has a record of one, even for a tiered topic.
+//! The restored log [aborts](remote::lost_markers) every open transaction. An object's footer says how its transactions have
+//! ended in the original log, so a leader downloads every object that has a record of an open one, even for a tiered topic.
 
 use model::{Offset, ProducerId};
 use records::Batches;
-use remote::{EndState, Entry, Footer, Head, RemoteError};
+use remote::{Entry, Footer, Head, RemoteError};
 use storage::{AbortedTransaction, ProducerState};
 
 use crate::{Reader, RestoredLog};
@@ -14,8 +14,6 @@ use crate::{Reader, RestoredLog};
 pub struct Ending {
     /// The whole objects before the end, and before every transaction that is open there.
     pub kept: Head,
-    /// Its [lost markers](EndState::lost_markers) end the open transactions.
-    pub state: EndState,
     /// The transactions that the restore aborts although the original has committed them, with their first offsets.
     pub aborted: Vec<(ProducerId, Offset)>,
     /// The size of the batches before the end.
@@ -25,35 +23,23 @@ pub struct Ending {
 impl RestoredLog {
     /// Reads at most one object.
     pub async fn ending(&self, reader: Reader<'_>) -> Result<Ending, RemoteError> {
-        let mut state = EndState { offset: self.end, ..EndState::default() };
         let Some(last) = self.head.objects.last() else {
-            return Ok(Ending { kept: self.head.clone(), state, aborted: Vec::new(), size_bytes: 0 });
+            return Ok(Ending { kept: self.head.clone(), aborted: Vec::new(), size_bytes: 0 });
         };
 
         let footer = reader.footer(&self.folder, last).await?;
         let (producers, last_bytes) = self.replay(reader, last, &footer).await?;
         let open = producers.open_transactions();
 
-        let is_open = |it: &AbortedTransaction| it.first_offset < self.end && it.last_offset >= self.end;
-        state.aborted = footer.aborted.into_iter().filter(is_open).collect();
-
-        let mut aborted = Vec::new();
-        for (&producer_id, &first_offset) in &open {
-            let was_aborted = state.aborted.iter().any(|it| it.producer_id == producer_id);
-            if first_offset >= self.aborts_from && !was_aborted {
-                aborted.push((producer_id, first_offset));
-                state.aborted.push(AbortedTransaction {
-                    producer_id,
-                    first_offset,
-                    last_offset: self.end,
-                    last_stable_offset: first_offset,
-                });
-            }
-        }
+        let is_open = |it: &&AbortedTransaction| it.first_offset < self.end && it.last_offset >= self.end;
+        let was_aborted =
+            |id: ProducerId| footer.aborted.iter().filter(is_open).any(|it| it.producer_id == id);
+        let aborted =
+            open.iter().map(|(id, first)| (*id, *first)).filter(|(id, _)| !was_aborted(*id)).collect();
 
         let stable_end = open.into_values().fold(self.end, Offset::min);
         let kept = reader.objects_before(&self.folder, &self.head, stable_end).await?;
-        Ok(Ending { kept, state, aborted, size_bytes: self.head.size_bytes() - last.data_bytes + last_bytes })
+        Ok(Ending { kept, aborted, size_bytes: self.head.size_bytes() - last.data_bytes + last_bytes })
     }
 
     /// The producers at the end, and the size of the `last` object's batches before it.

@@ -9,6 +9,7 @@
 //!
 //! The reasons are in `docs/decisions/0028-a-topic-is-restored-while-it-is-hidden.md`.
 
+mod choice;
 mod cluster_selection;
 mod corruption;
 mod ending;
@@ -23,6 +24,7 @@ mod shortfall;
 mod timeline;
 mod topic_selection;
 
+pub use choice::ChosenPoint;
 pub use cluster_selection::ClusterSelection;
 pub use corruption::{Corruption, Reading};
 pub use ending::Ending;

@@ -11,7 +11,7 @@ use remote::{
     keys,
 };
 
-use crate::restored_log::LOG_HAS_CHANGED;
+use crate::restored_log::{LOG_HAS_CHANGED, OTHER_OWNER};
 use crate::{Corruption, Problem, Reader, Reading, RestoreEnd, RestoredLog, Timeline};
 
 const CONCURRENT_PARTITIONS: usize = 32;
@@ -73,8 +73,12 @@ pub struct TopicPlan {
 pub struct PartitionPlan {
     /// Those of its records.
     pub offsets: Range<Offset>,
-    /// The offset that it must reach. It is before the point's only if a point of level 1 was truncated later.
+    /// The offset that it must reach.
     pub required_end: Offset,
+    /// Whether it lacks records of a point of level 1, because it was truncated later.
+    pub is_truncated: bool,
+    /// Whether it ends exactly at the base point.
+    pub(crate) ends_at_cut: bool,
     /// No group may be restored beyond this offset.
     group_offset_max: Offset,
     /// Its first leader epoch.
@@ -87,7 +91,7 @@ pub struct PartitionPlan {
     pub limit: Option<Offset>,
     /// Why it lacks records from after the base point.
     pub later_lack: Option<String>,
-    /// The transactions that the restore aborts, with their first offsets.
+    /// The transactions that the restore aborts although other partitions may commit them, with their first offsets.
     pub aborted: Vec<(ProducerId, Offset)>,
     /// In a dry run: why it cannot be restored.
     pub corruption: Option<RemoteError>,
@@ -233,11 +237,15 @@ impl Planner<'_> {
         let subject = Subject { live: live.as_ref(), ..subject };
         let point_end = if saved.content == PointContent::LowerBound {
             self.lower_bound_end(subject)?
+        } else if timeline.ends_at_cut(end) {
+            timeline.cut.end((topic.id, index), saved)
         } else {
             saved.end
         };
         let mut plan = PartitionPlan {
             required_end: point_end,
+            is_truncated: saved.content == PointContent::LowerBound && point_end < saved.end,
+            ends_at_cut: timeline.ends_at_cut(end),
             group_offset_max: point_end,
             epoch: subject.first_epoch(),
             later_lack: later_lack.filter(|_| end != RestoreEnd::AtPoint),
@@ -253,17 +261,21 @@ impl Planner<'_> {
 
         let Some(log) = self.log(subject, end).await? else { return Ok(plan) };
         plan.offsets = log.head.log_start..log.end;
-        plan.size_bytes = log.head.size_bytes();
-        plan.whole_end = log.end;
+
+        let ending = log.ending(self.reader).await?;
+        plan.size_bytes = ending.size_bytes;
+        plan.whole_end = ending.kept.end();
+        // What is open at a consistent cut is aborted in all partitions alike.
+        if !plan.ends_at_cut || timeline.cut.inconsistency.is_some() {
+            plan.aborted = ending.aborted;
+        }
 
         if timeline.until.is_some() {
-            let ending = log.ending(self.reader).await?;
-            plan.size_bytes = ending.size_bytes;
-            plan.whole_end = ending.kept.end();
-            plan.aborted = ending.aborted;
             plan.later_lack = log.shortfall;
         } else if end != RestoreEnd::AtPoint && subject.live.map(Head::end) > Some(log.end) {
-            plan.later_lack.get_or_insert_with(|| LOG_HAS_CHANGED.to_owned());
+            let is_taken_over = plan.generation > timeline.base.point.generation;
+            let cause = if is_taken_over { OTHER_OWNER } else { LOG_HAS_CHANGED };
+            plan.later_lack.get_or_insert_with(|| cause.to_owned());
         }
 
         // Only a running original can change what a restore has after the point.

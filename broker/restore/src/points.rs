@@ -1,25 +1,68 @@
-//! Reads and chooses recovery points, while their cluster may add and delete them.
+//! Finds and reads recovery points, while their cluster may add and delete them.
+
+use std::collections::BTreeSet;
 
 use remote::{
-    GroupOffset, Pins, PointChoice, PointItem, PointTopic, RecoveryPoint, RemoteError, SavedRecord, Section,
-    is_point_name, keys,
+    GroupOffset, Pins, PointChoice, PointCut, PointIndex, PointItem, PointTopic, RecoveryPoint, RemoteError,
+    RemoteErrorKind, SavedRecord, Section, decode_items, is_point_name, keys,
 };
 
 use crate::{Problem, Reader, reasons};
 
 impl Reader<'_> {
-    /// From the oldest, including unfinished ones.
+    /// The names under which the bucket may have points, from the oldest. Some are unfinished, being deleted or gone.
     pub async fn point_names(self) -> Result<Vec<String>, RemoteError> {
+        let mut names = self.recorded_point_names().await?;
+        names.extend(self.listed_point_names().await?);
+        Ok(names.into_iter().collect())
+    }
+
+    /// The points that the listing has, without those that are known to be gone.
+    pub async fn listed_point_names(self) -> Result<Vec<String>, RemoteError> {
         let mut names = self.folders(keys::POINTS).await?;
-        names.retain(|name| is_point_name(name));
-        names.sort();
-        names.dedup();
+        names.retain(|name| is_point_name(name) && !self.store.is_emptied_point(name));
+        Ok(names)
+    }
+
+    /// The points that the index and the pins have. The coordinator replaces those objects if they are corrupt.
+    pub async fn recorded_point_names(self) -> Result<BTreeSet<String>, RemoteError> {
+        mistakes::inject!(PointsComeFromTheListingAlone => return Ok(BTreeSet::new()));
+        let index = self.optional(keys::POINT_INDEX, None, |bytes| PointIndex::decode(bytes)).await;
+        let mut names = unless_corrupt(index)?.unwrap_or_default().0;
+
+        let pins = self.optional(keys::PINS, None, |bytes| Pins::decode(bytes)).await;
+        let pins = unless_corrupt(pins)?.unwrap_or_default();
+        names.extend(pins.iter().map(|(_, point)| point.to_owned()));
         Ok(names)
     }
 
     /// `None` unless it is complete.
     pub async fn point(self, name: &str) -> Result<Option<RecoveryPoint>, RemoteError> {
         self.optional(&keys::point_complete(name), None, |bytes| RecoveryPoint::decode(name, bytes)).await
+    }
+
+    /// Whether a complete point is consistent, and where an exact restore of it ends. Its records do not depend on that
+    /// object, so damage only makes the point inconsistent.
+    pub async fn cut(self, name: &str) -> Result<PointCut, RemoteError> {
+        match self.optional(&keys::point_cut(name), None, |bytes| PointCut::decode(name, bytes)).await {
+            Ok(cut) => Ok(cut.unwrap_or_else(|| PointCut::inconsistent(PointCut::UNRECORDED))),
+            Err(error) if error.kind == RemoteErrorKind::Missing => {
+                Ok(PointCut::inconsistent(format!("the object {} is corrupt", keys::point_cut(name))))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The topics in the parts that a point without `complete` still has.
+    pub async fn remaining_topics(self, name: &str) -> Result<Vec<PointTopic>, RemoteError> {
+        let mut topics = Vec::new();
+        for index in 0.. {
+            let key = keys::point_part(name, Section::Topics, index);
+            let part = self.optional(&key, None, |bytes| decode_items::<PointTopic>(bytes)).await;
+            let Some(part) = unless_corrupt(part)? else { break };
+            topics.extend(part);
+        }
+        Ok(topics)
     }
 
     /// One part of the section of `T`.
@@ -64,35 +107,6 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// A corrupt point is an error, and never silently replaced by an older one.
-    pub async fn choose(self, choice: &PointChoice) -> Result<RecoveryPoint, Problem> {
-        let mut choice = choice.clone();
-        if let PointChoice::Pinned(_) = choice {
-            let pins = self.optional(keys::PINS, None, |bytes| Pins::decode(bytes)).await?;
-            choice = pins.unwrap_or_default().resolve(&choice);
-        }
-
-        let names = self.point_names().await?;
-        self.newest_complete(&names, &choice).await?.ok_or_else(|| self.point_not_found(&choice))
-    }
-
-    /// The newest complete point that a choice allows. `names` are in order. A corrupt one is an error, and is never skipped.
-    pub async fn newest_complete(
-        self,
-        names: &[String],
-        choice: &PointChoice,
-    ) -> Result<Option<RecoveryPoint>, RemoteError> {
-        for name in names.iter().rev() {
-            if choice.allows(name)
-                && let Some(point) = self.point(name).await?
-                && !choice.is_too_early_for(&point)
-            {
-                return Ok(Some(point));
-            }
-        }
-        Ok(None)
-    }
-
     /// The problem if a choice allows no point.
     pub fn point_not_found(self, choice: &PointChoice) -> Problem {
         let detail = format!(
@@ -115,10 +129,18 @@ impl Reader<'_> {
     /// A corrupt point counts as the owner's.
     async fn newest_points_generation(self) -> Result<u32, RemoteError> {
         let names = self.point_names().await?;
-        match self.newest_complete(&names, &PointChoice::Latest).await {
+        match self.newest_complete(&names).await {
             Ok(newest) => Ok(newest.map_or(0, |newest| newest.generation)),
             Err(error) if error.is_corruption() => self.owner_generation().await,
             Err(error) => Err(error),
         }
+    }
+}
+
+/// Treats a corrupt object like a missing one.
+pub(crate) fn unless_corrupt<T>(read: Result<Option<T>, RemoteError>) -> Result<Option<T>, RemoteError> {
+    match read {
+        Err(error) if error.kind == RemoteErrorKind::Missing => Ok(None),
+        read => read,
     }
 }

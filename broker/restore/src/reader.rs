@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use env::Listing;
 use futures::future::BoxFuture;
-use model::Offset;
+use model::{Offset, TimestampMs};
 use remote::{
     Block, CorruptReads, Entry, FolderListing, Footer, Head, Owner, Page, PointPartition, RemoteError,
     RemoteErrorKind, containing, keys,
@@ -38,6 +38,9 @@ pub trait Store: Sync {
         page: Option<&'a str>,
     ) -> BoxFuture<'a, Result<Listing, RemoteError>>;
 
+    /// The wall clock.
+    fn now(&self) -> TimestampMs;
+
     /// Waits before a read is repeated.
     fn sleep(&self, duration: Duration) -> BoxFuture<'_, ()>;
 
@@ -48,12 +51,20 @@ pub trait Store: Sync {
 
     /// Counts a response that could not be decoded.
     fn count_corrupt_read(&self) {}
+
+    /// Notes that the listing of a folder has lacked an object that exists.
+    fn note_incomplete_listing(&self, _folder: &str) {}
+
+    /// Whether a recovery point's folder is known to have no objects, although listings may still show it.
+    fn is_emptied_point(&self, _name: &str) -> bool {
+        false
+    }
 }
 
 /// Decodes the objects of a [`Store`].
 #[derive(Clone, Copy)]
 pub struct Reader<'a> {
-    store: &'a dyn Store,
+    pub(crate) store: &'a dyn Store,
     attempt_count: u32,
 }
 
@@ -77,6 +88,22 @@ impl<'a> Reader<'a> {
     /// The bucket's URL.
     pub fn url(self) -> String {
         self.store.url()
+    }
+
+    /// Whether an object exists. Unlike a listing, this is certain.
+    pub async fn exists(self, key: &str) -> Result<bool, RemoteError> {
+        Ok(self.optional(key, Some(0..1), |_| Ok::<_, String>(())).await?.is_some())
+    }
+
+    /// Whether a topic has any object. A store with versioning goes on listing folders whose objects are all deleted.
+    pub async fn has_topic_objects(self, id: model::Uuid) -> Result<bool, RemoteError> {
+        for index in self.folders(&keys::topic(id)).await?.iter().flat_map(|name| name.parse()) {
+            let listing = self.list_partition(&keys::partition(id, index)).await?;
+            if listing.has_head || !listing.objects.is_empty() || !listing.manifests.is_empty() {
+                return Ok(true);
+            }
+        }
+        self.exists(&keys::head(&keys::partition(id, 0))).await
     }
 
     /// The generation of the stored owner, or 0.

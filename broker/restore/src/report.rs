@@ -30,7 +30,7 @@ impl RestorePlan {
             if topic.saved.partitions[index].is_lacking() && self.timeline.until.is_none() {
                 UNAVAILABLE.clone_into(&mut partition.shortfall);
             }
-            if plan.required_end < topic.saved.partitions[index].end {
+            if plan.is_truncated {
                 TRUNCATED.clone_into(&mut partition.shortfall);
             }
 

@@ -1,7 +1,7 @@
 //! Which records of one partition a restore has.
 //!
-//! It always has those of the base point, whatever their timestamps. Later ones count only as far as they
-//! [continue](continued) them. A restore to a time takes them from the later points, and ends before the first batch with a
+//! It always has those of the base point, whatever their timestamps. An exact restore ends at that point's
+//! [cut](remote::PointCut). Later records count only as far as they [continue](continued) the point's. A restore to a time takes them from the later points, and ends before the first batch with a
 //! timestamp at or after that time. Those points are immutable, so every broker finds the same end.
 
 use model::{Offset, TimestampMs};
@@ -13,6 +13,8 @@ use crate::{Reader, Timeline};
 pub(crate) const LOG_HAS_CHANGED: &str = "retention, compaction or a truncation has changed the log since";
 /// A timestamp that is this far after the next point cannot be the time at which its record arrived.
 const CLOCK_SKEW_MAX_MS: i64 = 5000;
+pub(crate) const OTHER_OWNER: &str =
+    "another cluster has taken the bucket over since, and its records are left out";
 const NO_LIMIT: Offset = Offset(i64::MAX);
 
 /// How much the restore of a partition takes from the live head, which no point protects.
@@ -37,8 +39,6 @@ pub struct RestoredLog {
     pub head: Head,
     /// The offset after its records.
     pub end: Offset,
-    /// A transaction that is open at the end is aborted if it began at or after this offset.
-    pub(crate) aborts_from: Offset,
     /// Why it may lack records from before the restore's time.
     pub(crate) shortfall: Option<String>,
 }
@@ -55,9 +55,13 @@ impl Timeline {
         let folder = keys::partition(topic.id, index);
         let partition = &topic.partitions[index as usize];
 
-        // The point names no objects, so the live head is all there is, unless a corrupt object limits it.
+        // A point of level 1 has its own check for takeovers, and nothing but the head.
+        let generation = if self.base.point.is_immutable() { self.base.point.generation } else { u32::MAX };
+        let is_taken_over = live.is_some_and(|live| live.writer.generation > generation);
         let is_limited = live.is_some() && end != RestoreEnd::AtPoint && end != RestoreEnd::UNLIMITED;
-        if partition.saved().is_none() && self.until.is_none() && !is_limited {
+        let names_no_objects = partition.saved().is_none() && self.until.is_none();
+        if names_no_objects && !is_limited && !is_taken_over {
+            // The live head is all there is, and neither a corrupt object nor another history limits it.
             return Ok(live.map(|live| RestoredLog::whole(folder, live.clone())));
         }
 
@@ -70,14 +74,22 @@ impl Timeline {
                 && partition.end > head.end()
                 && let Some(manifest) = reader.manifest(&folder, partition).await?
             {
-                head = reader.continue_with(&folder, &head, &manifest, NO_LIMIT).await?;
+                head = reader.continue_with(&folder, &head, &manifest, NO_LIMIT, generation).await?;
             }
         }
-        if let (Some(live), RestoreEnd::UpTo(limit)) = (live, end) {
-            head = reader.continue_with(&folder, &head, live, limit).await?;
+        let live_limit = match end {
+            RestoreEnd::UpTo(limit) => Some(limit),
+            RestoreEnd::AtPoint => names_no_objects.then_some(NO_LIMIT),
+        };
+        if let Some((live, limit)) = live.zip(live_limit) {
+            head = reader.continue_with(&folder, &head, live, limit, generation).await?;
         }
 
         let mut log = RestoredLog::whole(folder, head);
+        let cut_end = self.cut.end((topic.id, index), partition);
+        if self.ends_at_cut(end) && cut_end < partition.end {
+            log.shorten_to(reader, cut_end).await?;
+        }
         if let Some(until) = self.until {
             // After an empty log, a later one counts even if it has lost records.
             let is_compacted = log.head.entries().any(|entry| entry.last_crc == 0);
@@ -125,7 +137,7 @@ impl Timeline {
 
 impl RestoredLog {
     fn whole(folder: String, head: Head) -> Self {
-        Self { folder, end: head.end(), head, aborts_from: NO_LIMIT, shortfall: None }
+        Self { folder, end: head.end(), head, shortfall: None }
     }
 
     /// Ends before the first batch after `base_end` with a timestamp at or after `until`, and returns that timestamp.
@@ -135,18 +147,23 @@ impl RestoredLog {
         base_end: Offset,
         until: TimestampMs,
     ) -> Result<Option<TimestampMs>, RemoteError> {
-        self.aborts_from = base_end;
-
         let from = base_end.max(self.head.log_start);
         let Some((previous_end, timestamp)) = self.first_batch_at(reader, from, until).await? else {
             return Ok(None);
         };
-        self.end = previous_end.max(from);
+        self.shorten_to(reader, previous_end.max(from)).await?;
+        Ok(Some(timestamp))
+    }
+
+    /// Leaves out the records from `end` on, and the objects that have no others.
+    async fn shorten_to(&mut self, reader: Reader<'_>, end: Offset) -> Result<(), RemoteError> {
+        assert!(end <= self.end, "a restored log is shortened beyond its end");
+        self.end = end;
 
         let last = reader.object_at(&self.folder, &self.head, self.end.plus(-1)).await?;
         let objects_end = last.filter(|_| self.end > self.head.log_start).map_or(self.end, |last| last.end);
         self.head = reader.objects_before(&self.folder, &self.head, objects_end).await?;
-        Ok(Some(timestamp))
+        Ok(())
     }
 
     /// The end of the batch before it, which differs from its own start after compaction, and its timestamp.
@@ -194,6 +211,7 @@ impl Reader<'_> {
         head: &Head,
         later: &Head,
         limit: Offset,
+        generation: u32,
     ) -> Result<Head, RemoteError> {
         let is_selected = |object: &&Entry| (head.end()..=limit).contains(&object.end);
 
@@ -205,14 +223,14 @@ impl Reader<'_> {
             match self.page(folder, entry).await {
                 Ok(page) => objects.extend(page.iter().filter(is_selected)),
                 Err(error) if error.kind == RemoteErrorKind::Missing => {
-                    return Ok(continued(head, later, &objects));
+                    return Ok(continued(head, later, &objects, generation));
                 }
                 Err(error) => return Err(error),
             }
         }
 
         objects.extend(later.objects.iter().filter(is_selected));
-        Ok(continued(head, later, &objects))
+        Ok(continued(head, later, &objects, generation))
     }
 
     /// `head` with only the objects that end by `offset`.

@@ -23,7 +23,7 @@ impl RestorePlan {
             if saved.is_lacking() && self.timeline.until.is_none() {
                 unavailable.push(name.clone());
             }
-            truncated_count += usize::from(partition.required_end < saved.end);
+            truncated_count += usize::from(partition.is_truncated);
             for (producer, first_offset) in &partition.aborted {
                 aborted.push(format!("producer {} in {name} from offset {first_offset}", producer.0));
             }
@@ -49,8 +49,31 @@ impl RestorePlan {
                 "these transactions are aborted at the end, and are partial if another partition has their commit",
                 &aborted,
             ),
+            self.point_warning(),
         ];
         sentences.into_iter().flatten().collect()
+    }
+
+    /// The sentence about points that are not the moment that the user has asked for.
+    pub fn point_warning(&self) -> Option<String> {
+        let name = &self.point().name;
+        if self.timeline.until.is_some() {
+            return self.timeline.has_wrong_clock().then(|| {
+                format!(
+                    "a broker's clock was wrong around that time, so check where the topics end; the configs and group offsets \
+                     are those of recovery point {name}"
+                )
+            });
+        }
+
+        let reason = self.timeline.cut.inconsistency.as_ref()?;
+        let is_exact = self.partitions().iter().any(|(_, _, partition)| partition.ends_at_cut);
+        is_exact.then(|| {
+            format!(
+                "recovery point {name} is not consistent, so a transaction may be partial or not match its group's offsets: \
+                 {reason}"
+            )
+        })
     }
 
     /// The sentence about groups whose offsets are older than the base point, if there may be any.

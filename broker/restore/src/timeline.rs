@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use model::{Offset, TimestampMs, Uuid};
 use remote::{
-    PointChoice, PointContent, PointPartition, PointTopic, RecoveryPoint, RemoteError, SavedLog, keys,
+    PointChoice, PointContent, PointCut, PointPartition, PointTopic, RecoveryPoint, RemoteError, SavedLog,
+    keys,
 };
 
-use crate::{Problem, Reader, reasons};
+use crate::{Problem, Reader, RestoreEnd, reasons};
 
 /// Which state of the backup a user asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,10 +23,14 @@ pub enum Moment {
 pub struct Timeline {
     /// The restore has all its records, and its configs and group offsets.
     pub base: SavedPoint,
+    /// Where an exact restore of the base ends, and whether that is consistent.
+    pub cut: PointCut,
     /// The time at which the restore ends. The base is then the newest point that had ended before it.
     pub until: Option<TimestampMs>,
     /// With that time: the points after the base, up to the first one that was begun after it.
     pub later: Vec<SavedPoint>,
+    /// The wall clock when the points were read.
+    read_at: TimestampMs,
 }
 
 /// A point with those of its topics that may be restored.
@@ -48,7 +53,7 @@ impl Timeline {
     ) -> Result<Self, Problem> {
         let (names, until) = match moment {
             Moment::Point(choice) => (vec![reader.choose(choice).await?.name], None),
-            Moment::Time(time) => (points_around(reader, *time).await?, Some(*time)),
+            Moment::Time(time) => (reader.points_around(*time).await?, Some(*time)),
         };
 
         let timeline = Self::read(reader, &names, until, keeps).await?;
@@ -79,7 +84,19 @@ impl Timeline {
                 topics: topics.into_iter().map(|topic| (topic.id, topic)).collect(),
             });
         }
-        Ok(Self { base: points.remove(0), until, later: points })
+
+        let base = points.remove(0);
+        // What only a later owner has is another history.
+        for later in points.iter_mut().filter(|later| later.point.generation > base.point.generation) {
+            later.topics.retain(|id, _| base.topics.contains_key(id));
+        }
+        Ok(Self {
+            cut: reader.cut(&base.point.name).await?,
+            base,
+            until,
+            later: points,
+            read_at: reader.store.now(),
+        })
     }
 
     /// The base's name, and those of the later points.
@@ -90,6 +107,17 @@ impl Timeline {
     /// The base, and the later points.
     pub fn points(&self) -> impl Iterator<Item = &SavedPoint> {
         std::iter::once(&self.base).chain(&self.later)
+    }
+
+    /// Whether a partition's restore with this `end` stops at the base's [cut](Timeline::cut).
+    pub(crate) fn ends_at_cut(&self, end: RestoreEnd) -> bool {
+        end == RestoreEnd::AtPoint && self.until.is_none()
+    }
+
+    /// Whether the points' times contradict their order, or their names.
+    pub(crate) fn has_wrong_clock(&self) -> bool {
+        let is_in_order = self.points().map(|saved| saved.point.time).is_sorted();
+        !is_in_order || self.base.point.is_backdated(self.read_at)
     }
 
     /// The first point that has a topic, and so has its configs.
@@ -141,43 +169,4 @@ impl SavedPoint {
 fn before_its_creation(later: &PointPartition) -> PointPartition {
     let empty = SavedLog { start: Offset(0), fingerprint: 0, manifest: None };
     PointPartition { end: Offset(0), epoch: later.epoch, content: PointContent::Saved(empty) }
-}
-
-/// The names from the newest point that had ended before `time` to the first one that was begun at or after it.
-async fn points_around(reader: Reader<'_>, time: TimestampMs) -> Result<Vec<String>, Problem> {
-    let names = reader.point_names().await?;
-    let not_found = |side: &str, advice: &str| {
-        let detail =
-            format!("{} has no complete recovery point {side} {}; {advice}", reader.url(), time.utc_text());
-        Problem::new(reasons::NOT_FOUND, detail)
-    };
-
-    let mut base_position = None;
-    for (position, name) in names.iter().enumerate().rev() {
-        if PointChoice::At(time).allows(name)
-            && reader.point(name).await?.is_some_and(|point| point.finished() < time)
-        {
-            base_position = Some(position);
-            break;
-        }
-    }
-    let base_position = base_position.ok_or_else(|| {
-        not_found("before", "check the time zone, and the points with `ottla backups list`")
-    })?;
-
-    let mut chosen = vec![names[base_position].clone()];
-    for name in &names[base_position + 1..] {
-        let Some(point) = reader.point(name).await? else { continue };
-        chosen.push(point.name);
-        if point.time >= time {
-            return Ok(chosen);
-        }
-    }
-
-    let advice = format!(
-        "check the time zone. If the cluster runs, write a point with `ottla backups create`; otherwise restore exactly the \
-         point {}",
-        chosen[0]
-    );
-    Err(not_found("after", &advice))
 }

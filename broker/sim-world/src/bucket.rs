@@ -1,7 +1,7 @@
 //! An object store in memory, with faults. A write runs on the store's own host, so it may land after its sender has given
 //! up or crashed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;
@@ -27,6 +27,8 @@ const LINK_STEP: Duration = Duration::from_millis(100);
 
 /// The content of a bucket.
 pub type Objects = BTreeMap<String, Bytes>;
+/// Says whether listings leave out a name in a folder. The name of a folder has no slash.
+type Omission = Box<dyn Fn(&str, &str) -> bool + Send>;
 /// Sees each change: the objects after it, the key, and its former content.
 type Observer = Box<dyn Fn(&Objects, &str, Option<&Bytes>) + Send>;
 
@@ -89,9 +91,28 @@ struct State {
     /// For each key, whether each of its next downloads is corrupted.
     downloads_to_corrupt: BTreeMap<String, std::vec::IntoIter<bool>>,
     refusal_count: u64,
+    omission: Option<Omission>,
+    /// With versioning: the keys that were deleted, whose folders are still listed.
+    deleted_keys: Option<BTreeSet<String>>,
 }
 
 impl State {
+    /// What a listing of a folder has, in order.
+    fn listed_names(&self, folder: &str) -> Vec<String> {
+        let mut names = direct_names(&self.objects, folder);
+        if let Some(deleted) = &self.deleted_keys {
+            let paths = deleted.range(folder.to_owned()..).map_while(|key| key.strip_prefix(folder));
+            names.extend(paths.filter_map(|path| Some(format!("{}/", path.split_once('/')?.0))));
+            names.sort();
+            names.dedup();
+        }
+
+        if let Some(omits) = &self.omission {
+            names.retain(|name| !omits(folder, name.trim_end_matches('/')));
+        }
+        names
+    }
+
     /// Why a write is refused whatever its condition, if it is.
     fn refusal(&mut self, key: &str, content: Option<&Bytes>, now: Instant) -> Option<BucketErrorKind> {
         if content.is_some() && self.uploads_to_corrupt > 0 {
@@ -196,6 +217,25 @@ impl SimBucket {
         self.state.lock().page_count = Some(count);
     }
 
+    /// Makes listings leave out the names for which `omits` holds, with their folder. Reads of those objects stay right.
+    pub fn omit_from_listings(&self, omits: impl Fn(&str, &str) -> bool + Send + 'static) {
+        self.state.lock().omission = Some(Box::new(omits));
+    }
+
+    /// Ends the effect of [`SimBucket::omit_from_listings`].
+    pub fn list_everything(&self) {
+        self.state.lock().omission = None;
+    }
+
+    /// From now on a folder is still listed after its last object is deleted, as in MinIO with versioning. Returns whether
+    /// that is a change.
+    pub fn keep_emptied_folders(&self) -> bool {
+        let deleted_keys = &mut self.state.lock().deleted_keys;
+        let is_change = deleted_keys.is_none();
+        deleted_keys.get_or_insert_default();
+        is_change
+    }
+
     fn strikes(&self) -> bool {
         self.state.lock().mode == BucketMode::Unreliable && self.world.random(|rng| rng.one_in(12))
     }
@@ -265,6 +305,10 @@ impl SimBucket {
         if let Some(kind) = state.refusal(key, content.as_ref(), now) {
             state.refusal_count += 1;
             return Err(failure(kind));
+        }
+
+        if let (None, Some(deleted)) = (&content, &mut state.deleted_keys) {
+            deleted.insert(key.to_owned());
         }
 
         let State { objects, mode, observer, write_interval, throttled_until, .. } = &mut *state;
@@ -355,7 +399,7 @@ impl Bucket for SimBucket {
     fn list<'a>(&'a self, folder: &'a str, page: Option<&'a str>) -> BucketFuture<'a, Listing> {
         BucketFuture::new(|_| async move {
             self.arrive(BucketRequest::List, folder).await?;
-            let mut names = self.with_objects(|objects| direct_names(objects, folder));
+            let mut names = self.state.lock().listed_names(folder);
             names.retain(|name| Some(name.as_str()) > page);
 
             let page_count = self.state.lock().page_count.unwrap_or(PAGE_COUNT);

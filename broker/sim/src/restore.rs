@@ -11,7 +11,7 @@ use image::{BackupKey, RestorePhase};
 use model::{Offset, PartitionIndex, TopicPartition};
 use node::RestoreConfig;
 use parking_lot::Mutex;
-use remote::{PointChoice, PointTopic, continued, keys};
+use remote::{PointChoice, PointCut, PointTopic, continued, keys};
 use sim_world::{BucketMode, Objects, World};
 
 use crate::agreement::Agreement;
@@ -162,6 +162,10 @@ async fn strike(world: World, cluster: Cluster, history: History, length: Durati
 /// Adds where each restored partition starts and ends, and takes back what the point says that it lacks.
 fn add_saved_offsets(promise: &mut Promise, objects: &Objects, name: &str, config: &RestoreConfig) {
     let (point, topics) = read_point(objects, name);
+    let cut = objects
+        .get(&keys::point_cut(name))
+        .map(|bytes| PointCut::decode(name, bytes).expect("a cut is intact"));
+    let cut = cut.unwrap_or_default();
     if point.details.is_some_and(|details| !details.lacking_offsets_partitions.is_empty()) {
         promise.commits.clear();
     }
@@ -182,23 +186,25 @@ fn add_saved_offsets(promise: &mut Promise, objects: &Objects, name: &str, confi
                 promise.starts.insert(partition.clone(), log.start);
             }
 
-            promise.uploaded.insert(partition, restored_end(objects, topic, index, config));
+            let end = if config.is_exact && saved.saved().is_some() {
+                cut.end((topic.id, index as i32), saved)
+            } else {
+                continued_end(objects, topic, index, point.generation)
+            };
+            promise.uploaded.insert(partition, end);
         }
     }
     promise.is_exact = config.is_exact;
 }
 
 /// The offset after the point's records, and after the later ones that the restore includes.
-fn restored_end(objects: &Objects, topic: &PointTopic, index: usize, config: &RestoreConfig) -> Offset {
+fn continued_end(objects: &Objects, topic: &PointTopic, index: usize, generation: u32) -> Offset {
     let saved = &topic.partitions[index];
     let folder = keys::partition(topic.id, index as i32);
     let Some(live) = objects.get(&keys::head(&folder)).map(heads::decode) else { return saved.end };
-    if config.is_exact && saved.saved().is_some() {
-        return saved.end;
-    }
     let Some((_, manifest)) = read_manifest(objects, topic, index) else { return live.end() };
 
     let mut later = heads::data_entries(objects, &folder, &live);
     later.retain(|object| object.end >= saved.end);
-    continued(&manifest, &live, &later).end()
+    continued(&manifest, &live, &later, generation).end()
 }

@@ -116,6 +116,17 @@ pub async fn read_committed<E: Env>(
     }
 }
 
+/// The aborted transactions that began before `offset`, and have their marker at or after it.
+pub async fn aborted_across<E: Env>(
+    log: &impl LogAccess<E>,
+    offset: Offset,
+) -> Result<Vec<AbortedTransaction>, ReadError> {
+    let mut aborted =
+        attempt(log, |log, pages| log.aborted_transactions(offset..offset.plus(1), pages)).await?;
+    aborted.retain(|transaction| transaction.first_offset < offset);
+    Ok(aborted)
+}
+
 /// Whether `slice` may be returned. If not, the read is repeated: the log has changed, or the read depends on what the
 /// verification has found.
 async fn is_intact<E: Env>(log: &impl LogAccess<E>, slice: &ReadSlice<FileOf<E>>) -> Result<bool, ReadError> {

@@ -55,7 +55,7 @@ mod verified_ranges;
 
 pub use aborted_transaction::AbortedTransaction;
 pub use access::{
-    FlushScope, LogAccess, append_as_follower, append_as_leader, append_mirrored, create,
+    FlushScope, LogAccess, aborted_across, append_as_follower, append_as_leader, append_mirrored, create,
     delete_old_segments, delete_old_segments_after, dirtiness, flush, flush_all, flush_in_slot, read,
     read_committed, restart_after, retire, truncate_fully_and_start_at, truncate_to, wait_for_file_io,
 };

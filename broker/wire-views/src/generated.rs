@@ -83,6 +83,8 @@ mod create_partitions_request;
 mod create_partitions_response;
 mod create_topics_request;
 mod create_topics_response;
+mod cut_backup_request;
+mod cut_backup_response;
 mod default_principal_data;
 mod delegation_token_record;
 mod delete_acls_request;
@@ -393,6 +395,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::CreatePartitionsResponse>(Kind::Response),
     MessageType::of::<wire::CreateTopicsRequest>(Kind::Request(19)),
     MessageType::of::<wire::CreateTopicsResponse>(Kind::Response),
+    MessageType::of::<wire::CutBackupRequest>(Kind::Request(20017)),
+    MessageType::of::<wire::CutBackupResponse>(Kind::Response),
     MessageType::of::<wire::DefaultPrincipalData>(Kind::Data),
     MessageType::of::<wire::DelegationTokenRecord>(Kind::Metadata(10)),
     MessageType::of::<wire::DeleteAclsRequest>(Kind::Request(31)),

@@ -33,6 +33,8 @@ fn check_choice(text: &str) {
     assert!(keys::ObjectName::parse(text).is_none_or(|name| name.to_string() == text));
     assert_eq!(PointChoice::Latest.allows(text), remote::is_point_name(text));
 
+    assert!(text.parse::<remote::BackupClock>().map_or(true, |clock| clock.to_string().parse() == Ok(clock)));
+
     match text.parse() {
         Ok(choice @ PointChoice::Named(_)) => assert!(choice.allows(text) && !text.contains(['/', '.'])),
         Ok(choice @ PointChoice::Before(_)) => {
@@ -69,6 +71,9 @@ fn check(mut input: &[u8]) {
     check_part::<SavedRecord>(point.as_ref(), &second);
     check_part::<GroupOffset>(point.as_ref(), &second);
 
+    assert!(remote::PointIndex::decode(&first).map_or(true, |index| index.encode() == first));
+    assert!(remote::PointCut::decode(POINT_NAME, &first).map_or(true, |cut| cut.encode(POINT_NAME) == first));
+
     let topics = check_part::<PointTopic>(point.as_ref(), &second);
     let Ok(head) = Head::decode(&first) else { return };
     for end in topics.iter().flat_map(|topic| &topic.partitions) {
@@ -79,7 +84,7 @@ fn check(mut input: &[u8]) {
         && live.pages.is_empty()
     {
         let later = &live.objects[live.objects.partition_point(|object| object.end < head.end())..];
-        let restored = continued(&head, &live, later);
+        let restored = continued(&head, &live, later, head.writer.generation);
         assert!(restored.encode().is_ok() && restored.end() >= head.end());
     }
 

@@ -48,8 +48,6 @@ const DESTRUCTIVE_CALLS: [(&str, &[&str]); 6] = [
         &[
             // A connector that a resource owned; its offsets stay.
             "connectors/src/reconcile.rs",
-            // An object in a simulated bucket.
-            "interleavings/src/store.rs",
             "local/src/connect/statuses.rs",
             "reconciler/src/cluster/roll.rs",
             "reconciler/src/cluster/scale.rs",

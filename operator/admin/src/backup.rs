@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use client::{BackupState, Recovery, RemoteProblem, RestoreState, TopicRestoreState};
+use client::{BackupState, Erasure, Recovery, RemoteProblem, RestoreState, RetentionHold, TopicRestoreState};
 use serde_json::{Value, json};
 
 /// Whether a cluster could be restored.
@@ -58,6 +58,17 @@ pub fn state(recovery: &Recovery) -> (State, String) {
             format!("clients must wait for the restore: {restore}{}", cause(restore.problem.as_ref())),
         );
     } else if recovery.is_drill {
+        // Only a drill that is told to take the bucket over has a problem.
+        if let Some(restore) = recovery.restore.as_ref().filter(|restore| restore.problem.is_some()) {
+            let state = if restore.fault().is_some() { State::Failing } else { State::Pending };
+            return (
+                state,
+                format!(
+                    "this cluster is still a drill, and has no backup{}",
+                    cause(restore.problem.as_ref())
+                ),
+            );
+        }
         return (
             State::Drill,
             "this cluster is a drill: it only reads the bucket, and has no backup".to_owned(),
@@ -103,7 +114,10 @@ pub fn lines(recovery: &Recovery) -> Vec<(&'static str, String)> {
         (State::Off, _) => Vec::from_iter(restored),
         (_, message) => {
             let warning = recovery.backup.warning.clone().map(|warning| ("Warning", warning));
-            restored.chain([("Backup", message)]).chain(warning).collect()
+            let erasure = recovery.backup.erasure.iter().filter(|erasure| erasure.is_running);
+            let erasure =
+                erasure.flat_map(erasure_lines).map(|line| ("Erasure", line.trim_start().to_owned()));
+            restored.chain([("Backup", message)]).chain(warning).chain(erasure).collect()
         }
     }
 }
@@ -131,6 +145,22 @@ pub fn topic_restore_line(restore: &TopicRestoreState) -> String {
     }
 }
 
+/// Since when a topic's retention is held, and how that ends.
+pub fn retention_hold_line(hold: &RetentionHold) -> String {
+    let since = hold.since.map(|time| format!(" since {}", time.utc_text())).unwrap_or_default();
+    let end = hold.until.map_or_else(|| "you raise or release it".to_owned(), |time| time.utc_text());
+    format!("the retention of topic {} is held{since}, until {end}", hold.topic)
+}
+
+fn retention_hold_json(hold: &RetentionHold) -> Value {
+    json!({
+        "topic": hold.topic,
+        "topicId": hold.topic_id.to_string(),
+        "sinceMs": hold.since.map(|time| time.0),
+        "untilMs": hold.until.map(|time| time.0),
+    })
+}
+
 /// As the command line shows it.
 pub fn topic_restore_json(restore: &TopicRestoreState) -> Value {
     json!({
@@ -150,6 +180,41 @@ pub fn topic_restore_json(restore: &TopicRestoreState) -> Value {
         "message": restore.problem.as_ref().map(|problem| &problem.message),
         "warning": restore.warning,
         "retentionHeld": restore.is_retention_held,
+    })
+}
+
+/// The warning about a newest point that is not consistent.
+pub fn inconsistency_line(backup: &BackupState) -> Option<String> {
+    let reason = backup.inconsistency.as_ref()?;
+    Some(format!(
+        "the newest recovery point is not consistent, so an exact restore of it may split transactions: {reason}"
+    ))
+}
+
+/// The state of an erasure, and a line for each thing that it waits for or has left.
+pub fn erasure_lines(erasure: &Erasure) -> Vec<String> {
+    let time = erasure.time.utc_text();
+    let (state, label) = if erasure.is_running {
+        (format!("the erasure of {time} is still running"), "waiting for")
+    } else {
+        (
+            format!(
+                "the erasure of {time} has ended; a store with versioning keeps the old versions until you delete them"
+            ),
+            "remaining",
+        )
+    };
+
+    let remainders = erasure.remainders.iter().map(|remainder| format!("  {label} {remainder}"));
+    std::iter::once(state).chain(remainders).collect()
+}
+
+/// As the command line and the console show it.
+pub fn erasure_json(erasure: &Erasure) -> Value {
+    json!({
+        "state": if erasure.is_running { "Running" } else { "Complete" },
+        "timeMs": erasure.time.0,
+        "remaining": erasure.remainders,
     })
 }
 
@@ -186,10 +251,14 @@ pub fn to_json(recovery: &Recovery) -> Value {
         "verifiedPointTimeMs": backup.verified_point.as_ref().map(|point| point.time.0),
         "verifiedAgeSeconds": backup.verified_point.as_ref().and(backup.verified_age).map(|age| age.as_secs()),
         "lackingPartitions": backup.point.as_ref().map(|_| backup.lacking_partition_count),
+        "consistent": backup.point.as_ref().map(|_| backup.inconsistency.is_none()),
+        "inconsistency": backup.inconsistency,
+        "erasure": backup.erasure.as_ref().map(erasure_json),
         "warning": backup.warning,
         "restore": recovery.restore.as_ref().map(restore),
         "topicRestoreMessages": topic_restore_lines(recovery),
         "topicRestores": Value::from_iter(recovery.topic_restores.iter().map(topic_restore_json)),
+        "retentionHolds": Value::from_iter(recovery.retention_holds.iter().map(retention_hold_json)),
     })
 }
 

@@ -15,14 +15,13 @@ use node::Node;
 use parking_lot::Mutex;
 use render::VolumeContents;
 use serde_json::{Value, json};
-use sim::{Host, SimEnv, World};
+use sim::{Host, SimBucket, SimEnv, World};
 use tokio::sync::Notify;
 
 use crate::api_server::{ApiResult, ApiServer, NAMESPACE};
 use crate::call::{Call, Kind, LEASE, POD, STATEFUL_SET, Verb};
 use crate::invariants::InvariantChecker;
 use crate::object::{name, ordinals};
-use crate::store::Store;
 
 /// Event counts, by name.
 pub type Counts = BTreeMap<&'static str, u64>;
@@ -55,7 +54,7 @@ pub struct Harness {
     /// What the formatted volumes hold, by their log directories.
     pub volumes: Mutex<BTreeMap<String, VolumeContents>>,
     /// The buckets, by their URLs.
-    stores: Mutex<BTreeMap<String, Store>>,
+    stores: Mutex<BTreeMap<String, SimBucket>>,
     /// Whether [`Self::checker`] applies. It knows one cluster, and counts the reasons for its restarts.
     pub checks_invariants: bool,
     pub checker: Mutex<InvariantChecker>,
@@ -172,8 +171,8 @@ impl Harness {
     }
 
     /// The bucket with this URL, which is empty at first.
-    pub fn store(&self, url: &str) -> Store {
-        self.stores.lock().entry(url.to_owned()).or_insert_with(|| Store::new(&self.world)).clone()
+    pub fn store(&self, url: &str) -> SimBucket {
+        self.stores.lock().entry(url.to_owned()).or_insert_with(|| SimBucket::new(&self.world)).clone()
     }
 
     /// The true time, in milliseconds since the epoch.

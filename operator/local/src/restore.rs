@@ -8,7 +8,7 @@ pub(crate) mod topics;
 
 use std::time::Duration;
 
-use client::{Recovery, RemoteSelection, RestoreState};
+use client::{Client, Recovery, RemoteSelection, RestoreState};
 use env::{Env, machine::Machine};
 use model::Instant;
 use plan::recovery::ALLOW_WORKERS;
@@ -24,6 +24,9 @@ pub(crate) use request::{Restored, resolve_all};
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The least time between two lines of progress within one phase.
 const NOTE_INTERVAL: Duration = Duration::from_secs(2);
+
+const CONFIRMATION_HELP: &str =
+    "ottla up --help  # without a manifest: --restore with --take-over and --takeover-generation";
 
 /// The faults that no wait resolves, because they need another request.
 const FINAL_FAULTS: [&str; 3] = ["RecoveryPointNotFound", "RecoveryPointSuperseded", "BucketInUse"];
@@ -71,9 +74,12 @@ pub(crate) async fn wait(
         note(format!(
             "this data was restored from recovery point {point}; a new restore needs another --data-dir"
         ));
+        if !restored.is_drill() {
+            await_takeover(env, &client, limit).await?;
+        }
         if restored.is_taking_over() {
             note(
-                "this drill now takes the bucket over, so the original can no longer write to it".to_owned(),
+                "this drill has taken the bucket over, so the original can no longer write to it".to_owned(),
             );
         }
         return defaults::reconcile(&client, &cluster.resources, data_dir, note).await;
@@ -129,9 +135,7 @@ pub(crate) async fn wait(
                     fault.message
                 );
                 let next = match fault.reason.as_str() {
-                    "RecoveryPointSuperseded" | "BucketInUse" => {
-                        "ottla up --help  # without a manifest: --restore with --take-over and --takeover-generation"
-                    }
+                    "RecoveryPointSuperseded" | "BucketInUse" => CONFIRMATION_HELP,
                     _ => "ottla backups --help",
                 };
                 return Err(UpError::other(message, next));
@@ -147,6 +151,28 @@ pub(crate) async fn wait(
             let problem = state.problem.as_ref().map(|it| format!("; {}: {}", it.reason, it.message));
             note(format!("restore: {state}{}", problem.unwrap_or_default()));
             shown = Some((state, env.now()));
+        }
+        env.sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Waits until a drill that is told to take the bucket over has done so. Its links and connectors start afterwards.
+async fn await_takeover(env: &Machine, client: &Client<Machine>, limit: Duration) -> Result<(), UpError> {
+    let deadline = env.now() + limit;
+    loop {
+        let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
+        let recovery = Recovery::from_responses(responses.iter().flat_map(|(_, it)| it)).unwrap_or_default();
+        let restore = recovery.restore.filter(|restore| recovery.is_drill && restore.problem.is_some());
+        let Some(restore) = restore else { return Ok(()) };
+
+        if let Some(fault) = restore.fault() {
+            let message =
+                format!("this drill has not taken the bucket over: {}: {}", fault.reason, fault.message);
+            return Err(UpError::other(message, CONFIRMATION_HELP));
+        }
+        if env.now() >= deadline {
+            let message = "this drill could not ask whether the bucket's owner still runs; check the bucket";
+            return Err(UpError::Timeout(message.to_owned()));
         }
         env.sleep(POLL_INTERVAL).await;
     }

@@ -49,6 +49,32 @@ pub struct BackupState {
     pub lacking_partition_count: u32,
     /// What an administrator should change, although the backup works.
     pub warning: Option<String>,
+    /// Why the newest point is not consistent across partitions and group offsets; `None` if it is, or if there is none.
+    pub inconsistency: Option<String>,
+    /// The last deletion of points by an administrator.
+    pub erasure: Option<Erasure>,
+}
+
+/// What follows an administrator's deletion of recovery points: the brokers delete the objects that only those have kept.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Erasure {
+    /// When the points were deleted.
+    pub time: TimestampMs,
+    /// Whether objects are still to be deleted.
+    pub is_running: bool,
+    /// While it runs, what it waits for. Afterwards, what the bucket still has, and why.
+    pub remainders: Vec<String>,
+}
+
+/// Why a point is not consistent. A broker of 0.4.0 reports nothing about that.
+pub(super) fn inconsistency(is_consistent: bool, reason: String) -> Option<String> {
+    if is_consistent {
+        None
+    } else if reason.is_empty() {
+        Some("a broker of a release before 0.5.0 has described it".to_owned())
+    } else {
+        Some(reason)
+    }
 }
 
 /// The restore that created a cluster. A number that is unknown is `None`.
@@ -99,7 +125,17 @@ fn point(name: String, time_ms: i64) -> Option<NamedPoint> {
 
 impl BackupState {
     pub(super) fn from_described(described: DescribedBackup) -> Self {
+        let erasure = Erasure {
+            time: TimestampMs(described.erasure_time_ms),
+            is_running: described.is_erasing,
+            remainders: described.erasure_remainders,
+        };
+        let has_point = !described.point.is_empty();
+
         Self {
+            erasure: (erasure.time.0 >= 0).then_some(erasure),
+            inconsistency: inconsistency(described.is_consistent, described.inconsistency)
+                .filter(|_| has_point),
             is_enabled: described.is_enabled,
             interval: Duration::from_millis(described.interval_ms.unsigned_abs()),
             point: point(described.point, described.point_time_ms),
@@ -201,8 +237,14 @@ impl Recovery {
         let backups = || buckets.iter().map(|bucket| &bucket.backup);
         let newest =
             backups().max_by_key(|it| (it.point.as_ref().map(|point| &point.name), it.is_enabled, it.age))?;
+        // An erasure has ended once every broker knows that, and only the coordinator knows what it waits for.
+        let erasure = backups()
+            .filter_map(|it| it.erasure.as_ref())
+            .max_by_key(|it| (it.is_running, it.remainders.len(), it.time));
+        let problem = backups().find_map(|it| it.problem.clone());
+
         Some(Self {
-            backup: BackupState { problem: backups().find_map(|it| it.problem.clone()), ..newest.clone() },
+            backup: BackupState { problem, erasure: erasure.cloned(), ..newest.clone() },
             restore: buckets.iter().filter_map(|it| it.restore.clone()).reduce(RestoreState::merge),
             is_drill: buckets.iter().any(|it| it.is_drill),
             has_started_empty: buckets.iter().any(|it| it.has_started_empty),

@@ -55,6 +55,8 @@ pub struct PointSummary {
     pub lacking_partition_count: u32,
     /// Whether nothing that happens later changes it.
     pub is_immutable: bool,
+    /// Why it is not consistent across partitions and group offsets; `None` if it is.
+    pub inconsistency: Option<String>,
 }
 
 impl PointRequest {
@@ -179,6 +181,7 @@ fn listed_point(described: DescribedPoint) -> ListedPoint {
         group_count: described.group_count.unsigned_abs(),
         lacking_partition_count: described.lacking_partition_count.unsigned_abs(),
         is_immutable: described.is_immutable,
+        inconsistency: super::backup::inconsistency(described.is_consistent, described.inconsistency),
     };
     let summary = if described.damage.is_empty() { Ok(summary) } else { Err(described.damage) };
     ListedPoint { name: described.name, pins: described.pins, summary }

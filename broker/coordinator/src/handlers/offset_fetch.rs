@@ -11,7 +11,7 @@ use wire::offset_fetch_response::{
 };
 use wire::{OffsetFetchRequest, OffsetFetchResponse};
 
-use crate::groups::offsets::CommittedOffset;
+use crate::groups::offsets::{CommittedOffset, Offsets};
 use crate::protocol::request::TopicLookup;
 use crate::state::coordinator::GroupCoordinator;
 
@@ -119,8 +119,25 @@ fn partition_offset(partition_index: i32, committed: &CommittedOffset) -> Offset
     }
 }
 
+/// The offsets of a coordinator's groups at one moment.
+#[derive(Clone)]
+pub struct OffsetsSnapshot(Offsets);
+
+impl OffsetsSnapshot {
+    /// The committed offsets of existing topics after a group, topic and partition, in that order.
+    pub fn after<'a>(
+        &'a self,
+        last: (&'a str, &'a str, i32),
+        topics: &'a dyn TopicLookup,
+    ) -> impl Iterator<Item = ((&'a str, &'a str, i32), &'a CommittedOffset)> {
+        let offsets = self.0.after(last);
+        offsets
+            .filter(|((_, topic, _), offset)| topics.by_name(topic).is_ok_and(|it| offset.belongs_to(it.id)))
+    }
+}
+
 impl GroupCoordinator {
-    /// For a backup: the committed offsets of existing topics after a group, topic and partition, in that order.
+    /// The committed offsets of existing topics after a group, topic and partition, in that order.
     pub fn offsets_after<'a>(
         &'a self,
         last: (&'a str, &'a str, i32),
@@ -129,6 +146,11 @@ impl GroupCoordinator {
         self.offsets()
             .after(last)
             .filter(|((_, topic, _), offset)| topics.by_name(topic).is_ok_and(|it| offset.belongs_to(it.id)))
+    }
+
+    /// For a backup: the committed offsets as they are now. It takes constant time, and shares their memory.
+    pub fn offsets_snapshot(&self) -> OffsetsSnapshot {
+        OffsetsSnapshot(self.offsets().clone())
     }
 
     /// The offsets of one group. An unknown group or a partition without an offset is not an error: the offset is -1.

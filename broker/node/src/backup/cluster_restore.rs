@@ -105,6 +105,7 @@ impl<E: Env> Backup<E> {
             (BackupKey::RestoreUntil, config.until.map(|time| time.to_string()).unwrap_or_default()),
             (BackupKey::RestoreLaterPoints, source.timeline.point_names()[1..].join(" ")),
             (BackupKey::RestoreIsConditional, config.is_conditional.to_string()),
+            (BackupKey::RestoreTakesOver, config.takes_bucket().to_string()),
             (BackupKey::RestoreIsSuperseded, is_superseded.to_string()),
             (BackupKey::RestoreWarning, warning(source, config)),
         ];

@@ -2,7 +2,7 @@
 //! never waits; the coordinator polls.
 
 use env::Env;
-use model::{LeaderEpoch, Offset};
+use model::{LeaderEpoch, Offset, TimestampMs};
 use storage::Log;
 use wire::check_backup_partitions_request::BackupPartition;
 use wire::check_backup_partitions_response::CheckedBackupPartition;
@@ -23,6 +23,8 @@ pub(super) enum Obstacle {
     /// It is offline, or its uploads fail.
     Unavailable = 1,
     OpenTransaction = 2,
+    /// Marks every result for an erasure. A broker of 0.4.0 takes that request for one of a point.
+    Erasure = 3,
 }
 
 impl Obstacle {
@@ -30,6 +32,7 @@ impl Obstacle {
         match code {
             1 => Self::Unavailable,
             2 => Self::OpenTransaction,
+            3 => Self::Erasure,
             _ => Self::Transfer,
         }
     }
@@ -51,7 +54,13 @@ fn done(end: Offset) -> CheckedBackupPartition {
 }
 
 pub(super) fn unavailable(requested: &BackupPartition, detail: &str) -> CheckedBackupPartition {
-    Obstacle::Unavailable.result(Offset(requested.end_offset), Problem::waiting(detail))
+    let result = Obstacle::Unavailable.result(Offset(requested.end_offset), Problem::waiting(detail));
+    CheckedBackupPartition { awaits_markers: requested.awaits_markers, ..result }
+}
+
+/// An earlier leader may have committed more than a new one knows, until its followers have reached its epoch.
+pub(super) fn knows_high_watermark<E: Env>(log: &Log<E>) -> bool {
+    log.leader_epochs().entries().last().is_none_or(|(_, start)| log.high_watermark() >= *start)
 }
 
 impl<E: Env> Backup<E> {
@@ -75,6 +84,8 @@ impl<E: Env> Backup<E> {
         let checked = partition.try_with(|log| {
             let result = if request.is_restore {
                 self.check_restored(&partition, log, requested)
+            } else if request.erased_time_ms >= 0 {
+                self.check_erased(&partition, log, requested, TimestampMs(request.erased_time_ms))
             } else {
                 self.check_saved(&partition, log, requested, &request.point)
             };
@@ -128,15 +139,30 @@ impl<E: Env> Backup<E> {
                 "its leader does not back it up; compare the brokers' ottla.remote.backup.* configs",
             );
         }
-        // An earlier leader may have committed more.
-        if log.leader_epochs().entries().last().is_some_and(|(_, start)| log.high_watermark() < *start) {
+        if !knows_high_watermark(log) {
             return unavailable(requested, "its new leader has too few replicas in sync");
         }
 
         // The first poll fixes the end, so that a busy partition gets done too.
-        let end = if requested.end_offset < 0 { log.high_watermark() } else { Offset(requested.end_offset) };
+        let mut end =
+            if requested.end_offset < 0 { log.high_watermark() } else { Offset(requested.end_offset) };
+
+        // Without a cut, a transaction that is open before that end may be committed already, and its offsets saved. A
+        // restore would abort it, so the end moves once more, past the markers of all those.
+        let awaits_markers = requested.awaits_markers && log.last_stable_offset() < end;
+        if requested.awaits_markers && !awaits_markers {
+            end = log.high_watermark();
+        }
         log.request_upload(end);
         mistakes::inject!(PointDoesNotAwaitUploads => let end = log.uploaded().map_or(end, |it| it.end));
+
+        if log.last_stable_offset() < end {
+            let problem = Problem::waiting("a transaction is open; see `ottla transactions list`");
+            return CheckedBackupPartition {
+                awaits_markers,
+                ..Obstacle::OpenTransaction.result(end, problem)
+            };
+        }
 
         let saved = if point.is_empty() {
             self.remote.uploads.uploaded_up_to(partition, log, end).map(done)
@@ -150,13 +176,35 @@ impl<E: Env> Backup<E> {
             self.remote.uploads.save_head(partition, log, &request).map(saved_result)
         };
 
-        if let Some(result) = saved {
-            result
-        } else if log.last_stable_offset() < end {
-            Obstacle::OpenTransaction
-                .result(end, Problem::waiting("a transaction is open; see `ottla transactions list`"))
-        } else {
-            Obstacle::Transfer.result(end, Problem::waiting("its records are still being uploaded"))
+        let Some(result) = saved else {
+            return Obstacle::Transfer.result(end, Problem::waiting("its records are still being uploaded"));
+        };
+        log.remove_cleaning_limit();
+        CheckedBackupPartition { cleaned_end_offset: log.cleaned_end().0, ..result }
+    }
+
+    /// A result that is done may still have a detail, about deleted records that the log's own objects have.
+    fn check_erased(
+        &self,
+        partition: &Partition<E>,
+        log: &Log<E>,
+        requested: &BackupPartition,
+        erased: TimestampMs,
+    ) -> CheckedBackupPartition {
+        if partition.leader_epoch() != Some(LeaderEpoch(requested.leader_epoch)) {
+            return unavailable(requested, "its leader does not serve yet");
+        }
+
+        let checked = self.remote.collector.check_erasure(partition, log, erased);
+        let is_done = checked.is_ok();
+        let detail = checked
+            .err()
+            .or_else(|| self.remote.uploads.deleted_records_cause(partition, log).map(str::to_owned));
+        CheckedBackupPartition {
+            is_done,
+            obstacle: Obstacle::Erasure as i8,
+            detail: detail.unwrap_or_default(),
+            ..Default::default()
         }
     }
 

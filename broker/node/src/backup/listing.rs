@@ -58,7 +58,11 @@ impl<E: Env> Backup<E> {
             read => read?,
         };
 
-        Ok(point.map(|point| DescribedPoint {
+        let Some(point) = point else { return Ok(None) };
+        let inconsistency = self.reader().cut(&name).await?.inconsistency;
+        Ok(Some(DescribedPoint {
+            is_consistent: inconsistency.is_none(),
+            inconsistency: inconsistency.unwrap_or_default(),
             name,
             pins,
             damage: String::new(),

@@ -9,6 +9,7 @@ use remote::{Pins, PointChoice};
 use restore::{listed, reasons};
 use wire::ManageBackupRequest;
 
+use super::expiry::Catalog;
 use super::{Backup, Duty, Problem};
 use crate::remote::RemoteErrorKind;
 
@@ -50,8 +51,8 @@ impl<E: Env> Backup<E> {
             "Pin" => Ok(vec![self.pin(&request.point, &request.pin).await?]),
             "Unpin" => Ok(Vec::from_iter(self.unpin(&request.pin).await?)),
             "CheckDelete" => {
-                let _catalog = self.catalog.lock().await;
-                Ok(self.deletable_points(&request.point).await?.0)
+                let catalog = self.catalog.lock().await;
+                Ok(self.deletable_points(&request.point, &catalog).await?.0)
             }
             "Delete" => self.delete_points(&request.point).await,
             "ReleaseRetention" => self.release_retention(&request.topics).await,
@@ -128,7 +129,7 @@ impl<E: Env> Backup<E> {
 
     async fn delete_points(&self, selection: &str) -> Result<Vec<String>, Problem> {
         let mut catalog = self.catalog.lock().await;
-        let (names, pins) = self.deletable_points(selection).await?;
+        let (names, pins) = self.deletable_points(selection, &catalog).await?;
         names.iter().try_for_each(|name| self.require_successor(name))?;
 
         tracing::info!(
@@ -164,7 +165,11 @@ impl<E: Env> Backup<E> {
     }
 
     /// The point with a name, or all before a time, and the pins, which keep none of them.
-    async fn deletable_points(&self, selection: &str) -> Result<(Vec<String>, Pins), Problem> {
+    async fn deletable_points(
+        &self,
+        selection: &str,
+        catalog: &Catalog,
+    ) -> Result<(Vec<String>, Pins), Problem> {
         self.require_ownership()?;
         let choice: PointChoice = selection.parse().map_err(refused)?;
         if matches!(choice, PointChoice::Latest | PointChoice::At(_) | PointChoice::Pinned(_)) {
@@ -174,7 +179,12 @@ impl<E: Env> Backup<E> {
         }
 
         let mut names = self.remote.store.point_names().await?;
-        names.retain(|name| choice.allows(name));
+        names.retain(|name| !catalog.is_revoked(name));
+        if choice.is_time() {
+            names.truncate(self.reader().count_before(&names, &choice).await?);
+        } else {
+            names.retain(|name| choice.allows(name));
+        }
         if names.is_empty() && matches!(choice, PointChoice::Named(_)) {
             return Err(self.reader().point_not_found(&choice));
         }

@@ -11,6 +11,7 @@ use model::group_partition;
 use remote::{GroupOffset, Section};
 use wire::CopyGroupOffsetsRequest;
 
+use super::cut::Cut;
 use super::parts::SectionWriter;
 use super::point::{Draft, Predecessor, RENEWED_PATIENCE};
 use super::{Backup, Problem};
@@ -35,7 +36,7 @@ impl<E: Env> OffsetWriter<'_, E> {
 
 impl<E: Env> Backup<E> {
     pub(super) async fn save_offsets(&self, draft: &mut Draft, image: &MetadataImage) -> Result<(), Problem> {
-        let Draft { point, predecessor, is_immutable, lacks } = draft;
+        let Draft { point, predecessor, is_immutable, lacks, cut } = draft;
         let partition_count = image.topic(OFFSETS_TOPIC).map_or(0, |topic| topic.partitions.len() as i32);
         let mut writer =
             OffsetWriter { section: SectionWriter::new(self, point), last_group: None, group_count: 0 };
@@ -49,7 +50,7 @@ impl<E: Env> Backup<E> {
         for partition in 0..partition_count {
             let mut request = CopyGroupOffsetsRequest { partition, ..Default::default() };
             loop {
-                let page = match self.copy_offsets(request.clone(), patience).await {
+                let page = match self.next_offsets(&request, cut, patience).await {
                     Ok(page) => page,
                     Err(cause) => {
                         lacks.add(OFFSETS_TOPIC, partition, &cause);
@@ -65,6 +66,7 @@ impl<E: Env> Backup<E> {
                 request.after_topic.clone_from(&last.topic);
                 request.after_partition = last.partition;
                 for offset in page {
+                    cut.add_offset(&offset, image);
                     writer.add(offset).await?;
                 }
             }
@@ -81,6 +83,28 @@ impl<E: Env> Backup<E> {
         section.finish().await?;
         point.group_count = group_count;
         Ok(())
+    }
+
+    /// A page of the offsets at the cut, or else of the current ones.
+    async fn next_offsets(
+        &self,
+        request: &CopyGroupOffsetsRequest,
+        cut: &mut Cut,
+        patience: Option<Duration>,
+    ) -> Result<Vec<GroupOffset>, String> {
+        if let Some(cut_id) = cut.id {
+            let mut noted = CopyGroupOffsetsRequest { cut_id, ..request.clone() };
+            if let Ok(page) = self.try_copy_offsets(&mut noted).await {
+                return Ok(page);
+            }
+
+            // Later offsets need later ends, or their groups would skip records.
+            let index = request.partition;
+            *cut = Cut::none(format!(
+                "partition {OFFSETS_TOPIC}-{index}: its leader has failed while the point was written"
+            ));
+        }
+        self.copy_offsets(request.clone(), patience).await
     }
 
     async fn keep_previous_offsets(

@@ -2,12 +2,13 @@
 //!
 //! 1. Read its *predecessor*, the newest complete point. Unchanged and unavailable partitions keep that one's manifests.
 //! 2. Write its name to the metadata log, and wait to read it. Then this broker knows every topic and leader of that time.
-//! 3. Save the metadata. This creates the point's folder, which from then on protects the manifests written for it.
-//! 4. Save the group offsets. Whatever a group has produced before it committed is then before the partitions' ends.
-//! 5. Wait until each leader has uploaded what was committed, and has saved its head as a manifest.
-//! 6. Save the topics with those manifests, and then `complete`, which has the checksums of all parts.
+//! 3. Take its [cut](super::cut).
+//! 4. Save the metadata, and add the point to the index. From then on it protects the manifests that are written for it.
+//! 5. Save the group offsets. Whatever a group has produced before it committed is then before the partitions' ends.
+//! 6. Wait until each leader has uploaded what was committed, and has saved its head as a manifest.
+//! 7. Save the topics with those manifests and the cut, and then `complete`, which has the checksums of all parts.
 //!
-//! At level 1 of the feature a point has no predecessor and no manifests, and waits for every partition.
+//! At level 1 of the feature a point has no predecessor, no cut and no manifests, and waits for every partition.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,12 +16,13 @@ use std::time::Duration;
 use controller::config::broker_settings;
 use env::Env;
 use image::{BackupKey, MetadataImage};
-use model::{Instant, Uuid};
+use model::{Instant, TimestampMs, Uuid};
 use remote::{
-    PartitionId, PointChoice, PointDetails, PointPartition, PointTopic, RecoveryPoint, SavedRecord, keys,
-    point_name,
+    PartitionId, PointCut, PointDetails, PointPartition, PointTopic, RecoveryPoint, SavedRecord,
+    is_in_future, keys, point_name,
 };
 
+use super::cut::Cut;
 use super::parts::SectionWriter;
 use super::{Backup, Problem};
 use crate::coordinators::OFFSETS_TOPIC;
@@ -41,6 +43,7 @@ pub(super) struct Draft {
     /// Whether it has manifests, and so may do without a partition.
     pub(super) is_immutable: bool,
     pub(super) lacks: Lacks,
+    pub(super) cut: Cut,
 }
 
 pub(super) struct Predecessor {
@@ -131,19 +134,31 @@ impl<E: Env> Backup<E> {
     }
 
     async fn write_point(&self, generation: Option<u32>, started: Instant) -> Result<(), Problem> {
-        if !self.remote.ownership.is_drill() && self.value::<i64>(BackupKey::Since).is_none() {
-            self.store(&[(BackupKey::Since, self.node.env.wall_clock().0.to_string())]).await?;
+        // A clock that was ahead then would keep the points of an earlier owner until its time.
+        let now = self.remote.context.timestamp();
+        let has_begun =
+            self.value(BackupKey::Since).is_some_and(|since| !is_in_future(TimestampMs(since), now));
+        if !self.remote.ownership.is_drill() && !has_begun {
+            self.store(&[(BackupKey::Since, now.0.to_string())]).await?;
         }
         let generation = generation.ok_or_else(|| self.remote.ownership.not_owned())?;
 
         let mut draft = self.begin(generation).await?;
-        let image = self.metadata.image();
+        let mut image = self.metadata.image();
+        if draft.is_immutable {
+            (draft.cut, image) = self.take_cut().await?;
+        }
         // The point would have no topics.
         if !self.node.configs(&image).has_backup() {
             return Err(Problem::waiting("the backup was turned off"));
         }
 
         self.save_metadata(&mut draft.point, &image).await?;
+        if draft.is_immutable {
+            // The index comes second, so that a point which it has is unfinished for as long as its first object exists.
+            let name = [draft.point.name.clone()];
+            self.attempt(|| self.remote.collector.update_index(&name, &[])).await?;
+        }
         self.save_offsets(&mut draft, &image).await?;
         let topics = self.await_uploads(&mut draft, &image).await;
         mistakes::inject!(OffsetsAreSavedLast => self.save_offsets(&mut draft, &image).await?);
@@ -163,10 +178,18 @@ impl<E: Env> Backup<E> {
         let time = self.node.env.wall_clock();
         let newest = names.pop().max(self.value(BackupKey::StartedPoint));
         let name = point_name(time, newest.as_deref(), self.node.env.random_u64());
+        // Otherwise a broker that starts with a wrong clock would find only this point's time.
+        self.store_clock().await?;
         self.store(&[(BackupKey::StartedPoint, name.clone())]).await?;
 
         let point = RecoveryPoint::new(name, time, generation, self.node.cluster_id().to_owned());
-        Ok(Draft { point, predecessor, is_immutable, lacks: Lacks::default() })
+        Ok(Draft {
+            point,
+            predecessor,
+            is_immutable,
+            lacks: Lacks::default(),
+            cut: Cut::none(PointCut::UNRECORDED),
+        })
     }
 
     /// Without a predecessor, every partition writes a manifest and its head. That also shows whether the head still exists.
@@ -177,11 +200,8 @@ impl<E: Env> Backup<E> {
     ) -> Result<Option<Predecessor>, Problem> {
         let reading = async {
             // The points of an earlier owner may have another history.
-            let Some(point) = self
-                .reader()
-                .newest_complete(names, &PointChoice::Latest)
-                .await?
-                .filter(|it| it.generation == generation)
+            let Some(point) =
+                self.reader().newest_complete(names).await?.filter(|it| it.generation == generation)
             else {
                 return Ok(None);
             };
@@ -228,6 +248,11 @@ impl<E: Env> Backup<E> {
     /// Writes `complete`, if the point's manifests have been protected all the time.
     async fn complete(&self, draft: &mut Draft, image: &MetadataImage) -> Result<(), Problem> {
         if draft.is_immutable {
+            let RecoveryPoint { name, generation, .. } = &draft.point;
+            let key = keys::point_cut(name);
+            let cut = draft.cut.stored.encode(name);
+            self.attempt(|| self.remote.collector.write_for_point(*generation, &key, cut.clone())).await?;
+
             draft.point.details = Some(PointDetails {
                 finished: self.node.env.wall_clock(),
                 lacking_partition_count: draft.lacks.partition_count,
@@ -263,7 +288,7 @@ impl<E: Env> Backup<E> {
     }
 
     /// Stores the new point in the metadata, from which every broker reports it.
-    async fn announce(&self, Draft { point, lacks, .. }: Draft) -> Result<(), Problem> {
+    async fn announce(&self, Draft { point, lacks, cut, .. }: Draft) -> Result<(), Problem> {
         let lacking_count = point.details.as_ref().map_or(0, PointDetails::lacking_count);
         let was_lacking = self.value::<String>(BackupKey::LackingCount).is_some();
         if lacking_count > 0 && !was_lacking {
@@ -275,8 +300,12 @@ impl<E: Env> Backup<E> {
             );
         }
 
-        let mut values =
-            vec![(BackupKey::Point, point.name), (BackupKey::PointTime, point.time.0.to_string())];
+        let inconsistency = cut.stored.inconsistency.unwrap_or_default();
+        let mut values = vec![
+            (BackupKey::Consistency, format!("{} {inconsistency}", point.name)),
+            (BackupKey::Point, point.name),
+            (BackupKey::PointTime, point.time.0.to_string()),
+        ];
         if lacking_count > 0 {
             values.push((BackupKey::LackingCount, format!("{lacking_count} {}", lacks.example)));
         } else if was_lacking {

@@ -135,6 +135,7 @@ impl<E: Env> Backup<E> {
             let request = CheckBackupPartitionsRequest {
                 is_restore: all.is_restore,
                 measures_oldest: all.measures_oldest,
+                erased_time_ms: all.erased_time_ms,
                 point: all.point.clone(),
                 partitions: chunk.iter().map(|position| all.partitions[*position].clone()).collect(),
             };

@@ -241,16 +241,16 @@ impl<E: Env> Backup<E> {
         Some(retentions.fold(own.retention(name), Retention::shortest))
     }
 
-    /// The start of a hold that begins now. A clock that is behind would shorten the hold, so it is not before any point.
+    /// The start of a hold that begins now. A clock that is behind would shorten the hold, so it is not before the cluster's
+    /// own time, or the point from which a new cluster is restored.
     fn hold_start(&self, image: &MetadataImage) -> TimestampMs {
-        let point_times =
-            [BackupKey::PointTime, BackupKey::RestorePointTime].map(|key| image.backup_value(key));
-        point_times.into_iter().flatten().map(TimestampMs).fold(self.node.env.wall_clock(), TimestampMs::max)
+        let restored = image.backup_value(BackupKey::RestorePointTime).map(TimestampMs);
+        restored.into_iter().fold(self.remote.context.timestamp(), TimestampMs::max)
     }
 
-    /// A wall clock that has stepped forward must not end a hold.
+    /// A wall clock that is ahead must not end a hold, even if the hold is longer than the deletion delay.
     fn has_hold_time_passed(&self, since: TimestampMs, duration: Duration) -> bool {
-        self.node.expiry_time(duration) >= hold_end(since, duration)
+        self.node.expiry_time(duration).min(self.remote.context.expiry_time()) >= hold_end(since, duration)
     }
 
     async fn remove_holds(&self, topics: &[Uuid]) -> Result<(), Problem> {

@@ -86,7 +86,7 @@ pub(super) fn warning(source: &RestorePlan, config: &RestoreConfig) -> String {
     // A list that has stayed in a manifest may be from an earlier restore.
     let names = source.timeline.base.topics.values().map(|topic| topic.name.clone());
     let left_out = Vec::from_iter(names.filter(|name| source.topic(name).is_none()));
-    if (config.takes_over || config.is_conditional) && !left_out.is_empty() {
+    if config.takes_bucket() && !left_out.is_empty() {
         sentences.push(format!(
             "the restore's settings left out these topics, which `ottla backups restore` can still bring back: {}",
             listed(&left_out)
@@ -108,7 +108,7 @@ pub(super) fn log_shortfalls(plan: &RestorePlan) {
                 "a partition was unavailable at the recovery point; restoring what the bucket has of it"
             );
         }
-        if partition.required_end < saved.end {
+        if partition.is_truncated {
             tracing::warn!(
                 partition = name,
                 from = saved.end.0,
@@ -128,7 +128,7 @@ pub(super) fn log_shortfalls(plan: &RestorePlan) {
                 partition = name,
                 producer_id = producer.0,
                 first_offset = first_offset.0,
-                "aborting a transaction that is open at the restore's time; it is partial if another partition has its commit"
+                "aborting a transaction that is open where the restore ends; it is partial if another partition has its commit"
             );
         }
     }

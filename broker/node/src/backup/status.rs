@@ -36,6 +36,8 @@ pub(super) struct Report {
     logged_reason: Option<String>,
     /// Why old points are not deleted.
     pub(super) expiry_problem: Option<Problem>,
+    /// What a running erasure waits for.
+    pub(super) erasure_waits: Vec<String>,
     /// Only the numbers are set.
     pub(super) progress: DescribedRestore,
 }
@@ -86,6 +88,7 @@ impl<E: Env> Backup<E> {
             ..Default::default()
         };
 
+        self.add_erasure(&image, &mut status);
         if !status.is_enabled || image.is_restoring() {
             return status;
         }
@@ -100,6 +103,11 @@ impl<E: Env> Backup<E> {
         status.point_time_ms = point_time.unwrap_or(-1);
         status.age_ms = self.age_ms(point_time.or(image.backup_value(BackupKey::Since)));
         status.lacking_partition_count = lack(&image).map_or(0, |(count, _)| count);
+
+        if !status.point.is_empty() {
+            status.inconsistency = inconsistency(&image, &status.point).to_owned();
+            status.is_consistent = status.inconsistency.is_empty();
+        }
 
         if status.is_immutable {
             self.add_verification(&image, &mut status);
@@ -175,6 +183,12 @@ impl<E: Env> Backup<E> {
             }
         }
 
+        if !image.is_restoring()
+            && let Some(problem) = self.drill_takeover_problem()
+        {
+            (status.reason, status.detail) = fields(&problem, reasons::WAITING);
+        }
+
         let held = Vec::from_iter(self.retention_holds(&image).into_iter().map(|hold| hold.topic));
         let mut warnings = Vec::from_iter((!held.is_empty()).then(|| self.hold_warning(&image, &held)));
         warnings.extend(restore_warnings(&image));
@@ -193,6 +207,12 @@ impl<E: Env> Backup<E> {
             ..status
         })
     }
+}
+
+/// Why the newest point is not consistent; empty if it is. A coordinator of 0.4.0 stores nothing about its points.
+fn inconsistency<'a>(image: &'a MetadataImage, point: &str) -> &'a str {
+    let stored = image.backup_text(BackupKey::Consistency.name()).and_then(|text| text.strip_prefix(point));
+    stored.map_or(remote::PointCut::UNRECORDED, str::trim_start)
 }
 
 /// How many partitions the newest point lacks, and one of them with its cause.

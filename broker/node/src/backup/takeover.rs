@@ -1,23 +1,34 @@
-//! The guards for settings of a restore that stay in Git, and so apply again when nobody has asked for it.
+//! The guards of a takeover. Its settings stay in Git, and so apply again when no administrator has asked for that.
 //!
 //! Each refusal is confirmed with `ottla.remote.takeover.generation`. That names one takeover, so it can stay in Git too.
 
 use env::Env;
 use image::RestorePhase::Verifying;
 use image::{BackupKey, MetadataImage};
-use remote::{PointChoice, RecoveryPoint, keys};
+use remote::RecoveryPoint;
 use restore::{RestorePlan, reasons};
 
 use super::{Backup, Problem};
 use crate::config::RestoreConfig;
-use crate::remote::takeover_advice;
+use crate::remote::{QueryPatience, takeover_advice};
+
+const OWNER_WAS_ALIVE: &str = "was still running when this one asked to take over";
+const AWAITING_REPLY: &str = "waiting for a reply from the bucket's owner, in case it still runs";
 
 impl<E: Env> Backup<E> {
     /// Whether the bucket has been listed, and has neither a recovery point nor records. Any failure is an error.
     pub(super) async fn has_no_backup(&self) -> Result<bool, Problem> {
         let reader = self.reader();
-        let newest = reader.newest_complete(&reader.point_names().await?, &PointChoice::Latest).await?;
-        Ok(newest.is_none() && reader.folders(keys::TOPICS).await?.is_empty())
+        if reader.newest_complete(&reader.point_names().await?).await?.is_some() {
+            return Ok(false);
+        }
+
+        for id in self.attempt(|| self.remote.store.topic_folders()).await? {
+            if reader.has_topic_objects(id).await? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     /// Makes this a cluster that no restore has created.
@@ -39,7 +50,7 @@ impl<E: Env> Backup<E> {
         if self.is_confirmed(generation) || !self.reader().is_superseded(point).await? {
             return Ok(false);
         }
-        if !config.takes_over && !config.is_conditional {
+        if !config.takes_bucket() {
             return Ok(true);
         }
 
@@ -56,7 +67,7 @@ impl<E: Env> Backup<E> {
 
     /// An owner that has replied once is not taken over during its next restart or outage.
     pub(super) async fn refuse_known_owner(&self, config: &RestoreConfig) -> Result<(), Problem> {
-        if !config.is_conditional || self.value::<u32>(BackupKey::RestoreLiveOwner).is_none() {
+        if !config.takes_bucket() || self.value::<u32>(BackupKey::RestoreLiveOwner).is_none() {
             return Ok(());
         }
 
@@ -64,32 +75,31 @@ impl<E: Env> Backup<E> {
         if self.is_confirmed(generation) {
             return Ok(());
         }
-        Err(self.bucket_in_use("was still running when this one started", generation))
+        Err(self.bucket_in_use(OWNER_WAS_ALIVE, generation))
     }
 
-    /// Lets a conditional restore go on only if the bucket's owner is gone, and has written nothing since the plan.
+    /// Lets a restore that takes the bucket over go on only if the owner is gone, and has written nothing since the plan.
     pub(super) async fn await_owners_silence(
         &self,
         config: &RestoreConfig,
         source: &RestorePlan,
     ) -> Result<(), Problem> {
-        if !config.is_conditional || self.is_confirmed(source.generation) {
+        if !config.takes_bucket() || self.is_confirmed(source.generation) {
             return Ok(());
         }
-        if !source.point().is_immutable() {
+        if config.is_conditional && !source.point().is_immutable() {
             return Err(self.bucket_in_use(
                 "may run a release before 0.4.0, which cannot say whether it is alive",
                 source.generation,
             ));
         }
 
-        self.report(Problem::waiting(
-            "waiting a minute for a reply from the bucket's owner, in case it still runs",
-        ));
-        if self.remote.ownership.query_owner().await? {
+        self.report(Problem::waiting(AWAITING_REPLY));
+        let patience = if config.is_conditional { QueryPatience::Long } else { QueryPatience::Short };
+        if self.remote.ownership.query_owner(patience).await? {
             self.store_in(Some(Verifying), &[(BackupKey::RestoreLiveOwner, source.generation.to_string())])
                 .await?;
-            return Err(self.bucket_in_use("was still running when this one started", source.generation));
+            return Err(self.bucket_in_use(OWNER_WAS_ALIVE, source.generation));
         }
 
         let has_new_point =
@@ -98,6 +108,53 @@ impl<E: Env> Backup<E> {
             return Err(Problem::waiting("the bucket has changed meanwhile; checking it again"));
         }
         Ok(())
+    }
+
+    /// Lets a drill that is told to take the bucket over do so, if the owner is gone. The setting changes only with a restart.
+    pub(super) async fn take_over_after_drill(&self) {
+        let ownership = &self.remote.ownership;
+        while ownership.awaits_silent_owner() && self.value::<bool>(BackupKey::OwnerHasReplied).is_none() {
+            if let Err(problem) = self.query_for_drill().await {
+                tracing::warn!(
+                    error = problem.detail,
+                    "failed to ask whether the bucket's owner still runs; retrying"
+                );
+                self.node.env.sleep(self.remote.context.config.check_interval / 4).await;
+            }
+        }
+    }
+
+    async fn query_for_drill(&self) -> Result<(), Problem> {
+        // The role shows whether this cluster is the owner already, and would reply to itself.
+        self.wait_until(|| self.remote.ownership.status().generation.is_some()).await;
+        if !self.remote.ownership.awaits_silent_owner() {
+            return Ok(());
+        }
+
+        let has_replied = self.remote.ownership.query_owner(QueryPatience::Short).await?;
+        self.store(&[(BackupKey::OwnerHasReplied, has_replied.to_string())]).await?;
+
+        if let Some(problem) = self.drill_takeover_problem() {
+            tracing::error!(
+                error = problem.detail,
+                "refused to take the bucket over; this cluster stays a drill"
+            );
+        }
+        Ok(())
+    }
+
+    /// Why a drill has not taken the bucket over although it is told to.
+    pub(super) fn drill_takeover_problem(&self) -> Option<Problem> {
+        if !self.remote.ownership.awaits_silent_owner() {
+            return None;
+        }
+
+        match self.remote.ownership.status().generation {
+            Some(generation) if self.value(BackupKey::OwnerHasReplied) == Some(true) => {
+                Some(self.bucket_in_use(OWNER_WAS_ALIVE, generation))
+            }
+            _ => Some(Problem::waiting(AWAITING_REPLY)),
+        }
     }
 
     /// Whether an administrator has asked for the takeover from the owner of this generation.

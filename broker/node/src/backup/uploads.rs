@@ -53,6 +53,7 @@ impl Awaited {
         if request.leader_epoch != partition.leader_epoch.0 {
             request.leader_epoch = partition.leader_epoch.0;
             request.end_offset = Offset::UNKNOWN.0;
+            request.awaits_markers = true;
         }
         true
     }
@@ -72,10 +73,9 @@ impl<E: Env> Backup<E> {
             deleted.extend(gone.map(|partition| partition.request.topic_id));
 
             let request = CheckBackupPartitionsRequest {
-                measures_oldest: false,
-                is_restore: false,
                 point: if draft.is_immutable { draft.point.name.clone() } else { String::new() },
                 partitions: awaited.iter().map(|partition| partition.request.clone()).collect(),
+                ..Default::default()
             };
             let results = self.poll_leaders(&image, request).await;
 
@@ -137,6 +137,13 @@ impl<E: Env> Backup<E> {
             for index in 0..topic.partitions.len() as i32 {
                 let mut request =
                     BackupPartition { topic_id: topic.id, partition: index, ..Default::default() };
+                match draft.cut.noted_end((topic.id, index)) {
+                    Some((epoch, end)) => {
+                        request.leader_epoch = epoch;
+                        request.end_offset = end;
+                    }
+                    None => request.awaits_markers = true,
+                }
 
                 // A corrupt partition gets a new manifest, after its leader has repaired it.
                 if let Some(offset) = corrupt.get(&(topic.id, index)) {
@@ -167,6 +174,7 @@ impl<E: Env> Backup<E> {
         let epoch = LeaderEpoch(partition.request.leader_epoch);
         let end = Offset(result.end_offset);
         partition.request.end_offset = end.0;
+        partition.request.awaits_markers = result.awaits_markers;
         if !draft.is_immutable {
             return result.is_done.then_some(PointPartition {
                 end,
@@ -182,6 +190,7 @@ impl<E: Env> Backup<E> {
         let lacking = if result.is_done {
             let log = saved_log(&draft.point.name, previous, result)?;
             if partition.settling.is_none() {
+                draft.cut.add_saved(topic, partition.id(), epoch.0, result);
                 return Some(PointPartition { end, epoch, content: PointContent::Saved(log) });
             }
             earlier().with_more(log, end)
@@ -193,6 +202,7 @@ impl<E: Env> Backup<E> {
 
         let cause = partition.settling.as_ref().map_or(&result.detail, |(_, cause)| cause);
         draft.lacks.add(topic, partition.request.partition, cause);
+        draft.cut.spoil(topic, partition.request.partition, cause);
         Some(lacking)
     }
 
@@ -212,13 +222,14 @@ impl<E: Env> Backup<E> {
             }
             Obstacle::OpenTransaction => TRANSACTION_PATIENCE,
             Obstacle::Transfer if draft.predecessor.is_none() => Duration::MAX,
-            Obstacle::Transfer => self.interval().max(BACKLOG_PATIENCE_MIN),
+            Obstacle::Transfer | Obstacle::Erasure => self.interval().max(BACKLOG_PATIENCE_MIN),
         };
         partition.unavailable_since = None;
 
         if now.saturating_since(partition.awaited_since) >= patience {
             partition.settling = Some((now, result.detail.clone()));
             partition.request.end_offset = previous.map_or(0, |previous| previous.end.0);
+            partition.request.awaits_markers = false;
         }
         true
     }

@@ -56,6 +56,11 @@ pub struct RestoreConfig {
 }
 
 impl RestoreConfig {
+    /// Whether it is no drill.
+    pub(crate) fn takes_bucket(&self) -> bool {
+        self.takes_over || self.is_conditional
+    }
+
     /// A drill with all topics.
     pub fn new(point: remote::PointChoice) -> Self {
         Self {

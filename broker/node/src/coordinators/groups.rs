@@ -3,6 +3,7 @@
 mod backup;
 mod cluster;
 mod misplaced;
+mod saved_offsets;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,6 +27,7 @@ use crate::replicas::{Partition, ReplicaManager};
 use cluster::ImageCluster;
 pub(crate) use cluster::ImageTopics;
 use misplaced::OffsetMover;
+use saved_offsets::NotedOffsets;
 
 /// The topic that stores groups and offsets.
 pub(crate) const OFFSETS_TOPIC: &str = "__consumer_offsets";
@@ -36,6 +38,8 @@ pub(crate) struct Groups<E: Env> {
     metadata: Arc<MetadataCache>,
     pub(super) runtime: Arc<CoordinatorRuntime<E, GroupCoordinator>>,
     pub(crate) store: Arc<ShareStore<E>>,
+    /// The offsets at the cut of the last recovery point, until they are saved.
+    noted: parking_lot::Mutex<NotedOffsets>,
 }
 
 /// The client that sent a request, as recorded for group members.
@@ -56,7 +60,13 @@ impl<E: Env> Groups<E> {
     pub(super) fn new(replicas: &ReplicaManager<E>, store: Arc<ShareStore<E>>) -> Self {
         let ReplicaManager { node, metadata, .. } = replicas;
         let runtime = Arc::new(CoordinatorRuntime::new(replicas, Arc::new(node.config.groups.clone())));
-        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), runtime, store }
+        Self {
+            node: Arc::clone(node),
+            metadata: Arc::clone(metadata),
+            runtime,
+            store,
+            noted: Default::default(),
+        }
     }
 
     /// Loads a partition of the offsets topic, and then moves the offsets that belong to another one.

@@ -1,6 +1,7 @@
 //! The transaction coordinator on the shared runtime: one state machine for each partition of `__transaction_state`.
 
 mod completion;
+mod pause;
 mod registration;
 mod state_machine;
 
@@ -21,6 +22,7 @@ use super::batcher::RequestBatcher;
 use super::producer_ids::ProducerIds;
 use super::runtime::{CoordinatorRuntime, Shard, WriteError};
 use crate::replicas::ReplicaManager;
+use pause::CommitGate;
 use state_machine::{Completion, ShardContext, TransactionShard, write_error};
 
 pub(crate) use registration::TransactionPartitions;
@@ -38,6 +40,7 @@ pub(crate) struct Transactions<E: Env> {
     /// Markers have their own connections: a broker responds in order, and adding a partition may wait for a marker.
     to_leaders: Arc<RequestBatcher<E, WritableTxnMarker>>,
     to_coordinators: Arc<RequestBatcher<E, AddPartitionsToTxnTransaction>>,
+    commit_gate: CommitGate,
 }
 
 impl<E: Env> Transactions<E> {
@@ -57,6 +60,7 @@ impl<E: Env> Transactions<E> {
             prepared: Mutex::new(Some(receiver)),
             to_leaders: RequestBatcher::new(node, metadata, "txn-marker-sender"),
             to_coordinators: RequestBatcher::new(node, metadata, "add-partitions-to-txn"),
+            commit_gate: CommitGate::default(),
         }
     }
 
@@ -72,7 +76,17 @@ impl<E: Env> Transactions<E> {
         loop {
             let mut needs_producer_id = false;
             let mut completing = None;
+            let mut is_paused = false;
             let written = self.runtime.write(&shard, |state, token, now| {
+                // This is checked under the shard's lock. A pause closes the gate and then takes that lock, so it finds
+                // every commit that has passed here.
+                let is_commit = matches!(request, Request::End { is_commit: true, .. });
+                mistakes::inject!(CommitsAreNotPaused => let is_commit = false);
+                if is_commit && self.commit_gate.is_closed(now.instant) {
+                    is_paused = true;
+                    return state.decision(Default::default(), None, now);
+                }
+
                 let cluster_version = state.cluster_version();
                 let context = Context { now: now.wall, cluster_version, unused_producer_id };
                 let RequestOutcome::Decided(decision, response) =
@@ -93,7 +107,9 @@ impl<E: Env> Transactions<E> {
                 WriteError::Loading => ErrorCode::CoordinatorLoadInProgress,
                 WriteError::Append(error) => write_error(error),
             })?;
-            if needs_producer_id {
+            if is_paused {
+                self.commit_gate.opened(&node.env).await;
+            } else if needs_producer_id {
                 unused_producer_id = Some(self.producer_ids.next_for_client().await?);
             } else if let Some(completion) = completing {
                 completion.wait(&node.env).await;

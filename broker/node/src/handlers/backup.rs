@@ -5,9 +5,10 @@ use model::ErrorCode;
 use wire::{
     AlterBackupStateRequest, AlterBackupStateResponse, AlterResourceOwnersRequest,
     AlterResourceOwnersResponse, ApiKey, CheckBackupPartitionsRequest, CheckBackupPartitionsResponse,
-    CopyGroupOffsetsRequest, CopyGroupOffsetsResponse, DescribeResourceOwnersRequest,
-    DescribeResourceOwnersResponse, ListRecoveryPointsRequest, ListRecoveryPointsResponse,
-    ManageBackupRequest, ManageBackupResponse, RestoreTopicRequest, RestoreTopicResponse,
+    CopyGroupOffsetsRequest, CopyGroupOffsetsResponse, CutBackupRequest, CutBackupResponse,
+    DescribeResourceOwnersRequest, DescribeResourceOwnersResponse, ListRecoveryPointsRequest,
+    ListRecoveryPointsResponse, ManageBackupRequest, ManageBackupResponse, RestoreTopicRequest,
+    RestoreTopicResponse,
 };
 
 use super::{BrokerParts, Call};
@@ -85,6 +86,22 @@ pub(crate) async fn check_partitions<E: Env>(
         Some(backup) if request.measures_oldest => backup.measure_partitions(&request).await,
         Some(backup) => backup.check_partitions(&request),
         None => failed!(CheckBackupPartitionsResponse, ErrorCode::InvalidRequest, NO_BUCKET),
+    }
+}
+
+pub(crate) async fn cut<E: Env>(
+    parts: BrokerParts<E>,
+    call: Call<E>,
+    request: CutBackupRequest,
+) -> CutBackupResponse {
+    require_node_listener!(call, CutBackupResponse);
+    let Some(backup) = parts.backup else {
+        return failed!(CutBackupResponse, ErrorCode::InvalidRequest, NO_BUCKET);
+    };
+
+    match Box::pin(backup.take_cut_step(&request)).await {
+        Ok(partitions) => CutBackupResponse { partitions, ..Default::default() },
+        Err(cause) => failed!(CutBackupResponse, ErrorCode::OperationNotAttempted, cause),
     }
 }
 

@@ -186,6 +186,9 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::ListRecoveryPoints => {
                 respond(call, body, |_, request| h::backup::list_points(self.clone(), request))
             }
+            ApiKey::CutBackup => {
+                respond(call, body, |call, request| h::backup::cut(self.clone(), call, request))
+            }
             ApiKey::CopyGroupOffsets => {
                 respond(call, body, |call, request| h::backup::copy_offsets(self.clone(), call, request))
             }
@@ -308,6 +311,7 @@ fn is_node_request<E: Env>(call: &Call<E>) -> bool {
         WriteTxnMarkers
         | CheckBackupPartitions
         | CopyGroupOffsets
+        | CutBackup
         | InitializeShareGroupState
         | ReadShareGroupState
         | WriteShareGroupState

@@ -239,6 +239,7 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::DescribeFollowerLag,
     ApiKey::DescribeClients,
     ApiKey::DescribeSession,
+    ApiKey::CutBackup,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

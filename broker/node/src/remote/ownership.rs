@@ -21,7 +21,8 @@ use super::context::RemoteContext;
 use super::store::Store;
 use super::{RemoteError, RemoteErrorKind};
 pub(crate) use claim::takeover_advice;
-pub(super) use deletion::Deletions;
+pub(super) use deletion::{DeletionRound, Deletions};
+pub(crate) use owner_query::QueryPatience;
 
 /// How often the task looks whether a check is due early.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -180,17 +181,40 @@ impl<E: Env> Ownership<E> {
         !takes_over && !has_taken_over
     }
 
-    /// Whether the restore that has created this cluster takes the bucket over. Only `ottla.remote.takeover.generation` can
-    /// make a drill of a superseded point do that.
+    /// Whether the restore that has created this cluster takes the bucket over.
     fn restore_takes_over(&self, image: &MetadataImage) -> bool {
         let is_set = |key| image.backup_value(key) == Some(true);
         if is_set(BackupKey::RestoreIsConditional) {
             return true;
         }
 
-        let Some(restore) = &self.context.config.restore else { return false };
-        let is_undecided = restore.is_conditional && image.restore_phase() == Some(RestorePhase::Verifying);
-        is_undecided || restore.takes_over && !is_set(BackupKey::RestoreIsSuperseded)
+        // That phase ends only once the owner is silent, and nothing is claimed before.
+        let is_verifying = image.restore_phase() == Some(RestorePhase::Verifying);
+        let is_conditional = self.context.config.restore.as_ref().is_some_and(|it| it.is_conditional);
+        if is_verifying {
+            return is_conditional || self.requests_takeover(image);
+        }
+        let is_owner_silent = image.backup_value(BackupKey::OwnerHasReplied) == Some(false);
+        self.requests_takeover(image) && (is_set(BackupKey::RestoreTakesOver) || is_owner_silent)
+    }
+
+    /// Whether `ottla.restore.takeover` is set. Only `ottla.remote.takeover.generation` can make a drill of a superseded
+    /// point take the bucket over.
+    fn requests_takeover(&self, image: &MetadataImage) -> bool {
+        let is_superseded = image.backup_value(BackupKey::RestoreIsSuperseded) == Some(true);
+        self.context.config.restore.as_ref().is_some_and(|it| it.takes_over) && !is_superseded
+    }
+
+    /// Whether a drill is told to take the bucket over, and may do so only if the owner is silent.
+    pub(crate) fn awaits_silent_owner(&self) -> bool {
+        self.is_drill() && self.requests_takeover(&self.context.metadata.image())
+    }
+
+    /// Whether the records before a head's log start offset are deleted for this cluster too. Another owner's retention
+    /// does not apply to the cluster that it has replaced, which may take the bucket back.
+    pub(super) fn follows_log_start(&self, head: &remote::Head) -> bool {
+        mistakes::inject!(LogFollowsAnotherOwnersStart => return true);
+        self.role() == Role::Owner(head.writer.generation) || self.is_drill()
     }
 
     /// The bucket's generation, if this cluster owns it.

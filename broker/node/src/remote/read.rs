@@ -21,7 +21,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use env::{Env, Listing};
 use futures::future::BoxFuture;
-use model::Offset;
+use model::{Offset, TimestampMs};
 use parking_lot::Mutex;
 use restore::{Reader, Timeline};
 use tokio::sync::{OnceCell, OwnedSemaphorePermit, Semaphore};
@@ -133,6 +133,18 @@ impl<E: Env, P: RemoteOwner<E>> restore::Store for Reads<E, P> {
         page: Option<&'a str>,
     ) -> BoxFuture<'a, Result<Listing, RemoteError>> {
         restore::Store::list(&*self.store, folder, page)
+    }
+
+    fn now(&self) -> TimestampMs {
+        self.store.now()
+    }
+
+    fn note_incomplete_listing(&self, folder: &str) {
+        self.store.note_incomplete_listing(folder);
+    }
+
+    fn is_emptied_point(&self, name: &str) -> bool {
+        self.store.is_emptied_point(name)
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'_, ()> {

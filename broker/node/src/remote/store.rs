@@ -14,6 +14,7 @@ mod rate_limit;
 mod reader;
 mod silence;
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::ops::Range;
 use std::sync::Arc;
@@ -22,6 +23,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::{Bucket, BucketError, BucketErrorKind, BucketFuture, Env, Listing, ObjectVersion, PutCondition};
+use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
 use super::{RemoteError, RemoteErrorKind};
@@ -56,6 +58,8 @@ pub(crate) struct Store<E: Env> {
     pub(super) writes: Lane,
     pub(super) deletions: Lane,
     pub(super) cache: Cache,
+    /// The recovery points whose folders the store still lists although they have no objects.
+    emptied_points: Mutex<BTreeSet<String>>,
 }
 
 /// The requests of one kind, which do not wait for those of another.
@@ -86,6 +90,7 @@ impl<E: Env> Store<E> {
             writes: Lane::new(read_count / 2, |metrics| &metrics.remote.copy),
             deletions: Lane::new(4, |metrics| &metrics.remote.delete),
             cache: Cache::new(config.cache_bytes()),
+            emptied_points: Mutex::default(),
         }
     }
 

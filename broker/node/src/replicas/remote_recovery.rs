@@ -7,7 +7,7 @@
 //! 1. Claim the partition in the bucket for the new leader epoch, and compare its manifest with the log.
 //! 2. [Adopt](adoption) the records that the log lacks.
 //! 3. In a [`restore`], append the records of the origin that the manifest lacks.
-//! 4. Append the markers of transactions that have ended, but whose markers were not uploaded.
+//! 4. Abort the transactions that have ended, but whose markers were not uploaded.
 //!
 //! After a failure the task starts over, for as long as the replica is elected. Only a partition that is merely backed up
 //! gives up after a while, and serves its log as it is.
@@ -206,10 +206,11 @@ impl<E: Env> RemoteRecovery<E> {
             self.append_tail(partition, election.epoch, tail).await?;
         }
 
-        let end_state = tail.as_ref().map_or(&recovery.end, |tail| &tail.ending.state);
-        let (lost_markers, config) =
-            partition.with(|log| (end_state.lost_markers(log.producers()), Arc::clone(log.config())));
+        let uploaded_end = tail.as_ref().map_or(recovery.uploaded_end, |tail| tail.log.end);
+        let (lost_markers, config) = partition
+            .with(|log| (remote::lost_markers(log.producers(), uploaded_end), Arc::clone(log.config())));
         for marker in &lost_markers {
+            mistakes::inject!(TransactionWithoutItsEndIsCommitted => let marker = &storage::TransactionMarker { is_commit: true, ..*marker });
             let batch = ProducedBatch::marker(*marker, &config, self.node.env.wall_clock())?;
             self.append_marker(partition, election.epoch, &batch).await?;
         }

@@ -1,9 +1,11 @@
 //! Tiered storage and backups, on a cluster with a dedicated controller and a simulated bucket. Record `n` has offset `n`.
 
 mod backup;
+mod clocks;
 mod copy_delay;
 mod costs;
 mod holds;
+mod listings;
 mod losses;
 mod lost_segments;
 mod mishaps;
@@ -16,7 +18,9 @@ mod restore;
 mod restore_faults;
 mod retention;
 mod stores;
+mod takeovers;
 mod topic_restore;
+mod transactions;
 mod upgrade;
 mod verification;
 
@@ -165,6 +169,9 @@ impl Cluster {
             ..NodeConfig::new(NodeId(node), DIR.into())
         };
         config.listeners.retain(|it| (it.role == ListenerRole::Controller) == (node == CONTROLLER));
+        config.transactions.topic_partition_count = 2;
+        config.transactions.topic_replication_factor = 1;
+        config.transactions.topic_isr_min = 1;
         config.listeners[0].advertised_host = self.host(node).name();
 
         let keys =

@@ -6,7 +6,7 @@ use super::*;
 fn restored(live: &Head) -> Vec<u64> {
     let saved = head_with(&[entry(0..10, 1), entry(10..20, 2)]);
     let later = Vec::from_iter(live.objects.iter().filter(|object| object.end >= saved.end()).copied());
-    continued(&saved, live, &later).objects.iter().map(|object| object.random).collect()
+    continued(&saved, live, &later, 1).objects.iter().map(|object| object.random).collect()
 }
 
 fn compacted(entry: Entry) -> Entry {

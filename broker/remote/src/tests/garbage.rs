@@ -61,7 +61,7 @@ fn garbage(later_points: LaterPoints, add_points: impl FnOnce(&mut KeptPoints)) 
     let mut sweep = begin(later_points, add_points);
     for (name, head) in [manifest(1), manifest(2)] {
         if sweep.needed_manifests().contains(&name) {
-            sweep.keep_manifest(&head);
+            sweep.keep_manifest(&name, &head);
         }
     }
     finish(sweep)
@@ -93,7 +93,7 @@ fn an_unread_manifest_or_page_keeps_every_object_that_it_could_name() {
 
     let mut sweep = begin(LaterPoints::None, |_| {});
     let pages = vec![Page(vec![object(2)]).entry(writer(1, 3), 9)];
-    sweep.keep_manifest(&Head { pages, ..head_with(&[object(3)]) });
+    sweep.keep_manifest(&manifest(9).0, &Head { pages, ..head_with(&[object(3)]) });
     assert_eq!(finish(sweep), [1, 4]);
 }
 

@@ -67,6 +67,12 @@ pub(super) fn write(text: &mut Text, view: &NodeView) {
         if !backup.point.is_empty() {
             let help = "Partitions that were unavailable for the newest recovery point.";
             gauge("ottla_backup_lacking_partitions", help, backup.lacking_partition_count.into());
+            let help = "1 if the newest recovery point is consistent across partitions and group offsets.";
+            gauge("ottla_backup_consistent", help, backup.is_consistent.into());
+        }
+        if backup.erasure_time_ms >= 0 {
+            let help = "1 until the records of deleted recovery points have left the bucket.";
+            gauge("ottla_backup_erasure_in_progress", help, backup.is_erasing.into());
         }
     }
 }

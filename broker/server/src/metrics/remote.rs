@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ::process::metrics::Text;
-use node::{NodeView, RemoteErrorKind, RemoteMetrics, RemoteRequests, RemoteView};
+use node::{NodeView, PauseHistogram, RemoteErrorKind, RemoteMetrics, RemoteRequests, RemoteView};
 
 pub(super) fn write(text: &mut Text, view: &NodeView, metrics: &RemoteMetrics) {
     let Some((status, replicas)) = &view.remote else { return };
@@ -20,6 +20,10 @@ pub(super) fn write(text: &mut Text, view: &NodeView, metrics: &RemoteMetrics) {
     counter("ottla_remote_bytes_total", "Bytes written to or read from the bucket.", |it| it.bytes.get());
 
     // A drill uploads nothing, and is meant not to own the bucket.
+    let help = "Objects and recovery points that exist although a listing of the bucket has lacked them.";
+    text.counter("ottla_remote_unlisted_objects_total", help).sample(&[], metrics.unlisted_objects.get());
+    write_commit_pauses(text, &metrics.commit_pauses);
+
     let is_drill = super::backup::is_drill(view);
     let mut topics: BTreeMap<&str, Vec<&RemoteView>> = BTreeMap::new();
     for (partition, replica) in replicas.iter().filter(|(_, replica)| replica.is_leader && !is_drill) {
@@ -51,4 +55,15 @@ pub(super) fn write(text: &mut Text, view: &NodeView, metrics: &RemoteMetrics) {
             problems.clone().filter(|it| it.kind.name() == kind.name()).count() as u64,
         );
     }
+}
+
+fn write_commit_pauses(text: &mut Text, pauses: &PauseHistogram) {
+    let help = "How long each recovery point has delayed the commits of transactions on this broker.";
+    let mut family = text.histogram("ottla_backup_commit_pause_seconds", help);
+    for (limit_ms, bucket) in PauseHistogram::LIMITS_MS.into_iter().zip(&pauses.buckets) {
+        family.bucket(limit_ms as f64 / 1e3, bucket.get());
+    }
+
+    let count = pauses.count.get();
+    family.bucket("+Inf", count).count(&[], count).sum(&[], pauses.sum_micros.get() as f64 / 1e6);
 }

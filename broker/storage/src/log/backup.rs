@@ -30,6 +30,8 @@ pub(super) struct BackupState {
     pub(super) cleaned_end: Offset,
     /// See [`Log::pause_cleaning`].
     paused_until: Instant,
+    /// See [`Log::limit_cleaning`].
+    limit: Option<(Offset, Instant)>,
 }
 
 impl BackupState {
@@ -81,6 +83,16 @@ impl<E: Env> Log<E> {
         self.backup.paused_until = self.env.now() + duration;
     }
 
+    /// Keeps new cleaning passes before `end` for `duration`, unless disk space is low. It replaces an earlier limit.
+    pub fn limit_cleaning(&mut self, end: Offset, duration: Duration) {
+        self.backup.limit = Some((end, self.env.now() + duration));
+    }
+
+    /// Ends the effect of [`Log::limit_cleaning`].
+    pub fn remove_cleaning_limit(&mut self) {
+        self.backup.limit = None;
+    }
+
     /// A file that exists while a leader downloads this log from its backup, so that a part is not taken for the whole.
     pub fn download_marker(&self) -> PathBuf {
         self.dir().join("downloading")
@@ -98,7 +110,7 @@ impl<E: Env> Log<E> {
     /// The index of the first `dirty` segment that the cleaner must leave for the backup; `dirty.end` if there is none.
     pub(super) fn first_held_for_upload(
         &mut self,
-        dirty: Range<usize>,
+        mut dirty: Range<usize>,
         now: TimestampMs,
     ) -> Result<usize, ReadError> {
         let Some(interval) = self.config.backup_interval else { return Ok(dirty.end) };
@@ -107,6 +119,12 @@ impl<E: Env> Log<E> {
         }
         if self.env.now() < self.backup.paused_until {
             return Ok(dirty.start.min(dirty.end));
+        }
+
+        if let Some((end, until)) = self.backup.limit
+            && self.env.now() < until
+        {
+            dirty.end = dirty.end.min(self.segment_index(end).max(dirty.start));
         }
 
         let hold_ms = HOLD_MIN.max(interval * HELD_INTERVAL_COUNT).as_millis();

@@ -257,7 +257,7 @@ impl<E: Env> Log<E> {
     }
 
     /// The aborted transactions that may have records in a range of offsets.
-    pub(super) fn aborted_transactions(
+    pub(crate) fn aborted_transactions(
         &mut self,
         range: Range<Offset>,
         pages: &Pages,

@@ -14,6 +14,9 @@ impl Json for CheckBackupPartitionsRequest {
         if self.measures_oldest {
             object.insert("measuresOldest".to_owned(), self.measures_oldest.json(version));
         }
+        if self.erased_time_ms != -1 {
+            object.insert("erasedTimeMs".to_owned(), self.erased_time_ms.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -25,6 +28,7 @@ impl Sample for CheckBackupPartitionsRequest {
             partitions: Sample::sample(random, version),
             point: Sample::sample(random, version),
             measures_oldest: Sample::sample(random, version),
+            erased_time_ms: Sample::sample(random, version),
         }
     }
 }
@@ -42,6 +46,9 @@ impl Json for BackupPartition {
         if self.damaged_offset != -1 {
             object.insert("damagedOffset".to_owned(), self.damaged_offset.json(version));
         }
+        if self.awaits_markers {
+            object.insert("awaitsMarkers".to_owned(), self.awaits_markers.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -55,6 +62,7 @@ impl Sample for BackupPartition {
             end_offset: Sample::sample(random, version),
             known_fingerprint: Sample::sample(random, version),
             damaged_offset: Sample::sample(random, version),
+            awaits_markers: Sample::sample(random, version),
         }
     }
 }

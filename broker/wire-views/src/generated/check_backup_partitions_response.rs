@@ -57,6 +57,12 @@ impl Json for CheckedBackupPartition {
         if self.keeps_oldest {
             object.insert("keepsOldest".to_owned(), self.keeps_oldest.json(version));
         }
+        if self.awaits_markers {
+            object.insert("awaitsMarkers".to_owned(), self.awaits_markers.json(version));
+        }
+        if self.cleaned_end_offset != 0 {
+            object.insert("cleanedEndOffset".to_owned(), self.cleaned_end_offset.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -77,6 +83,8 @@ impl Sample for CheckedBackupPartition {
             oldest_bytes: Sample::sample(random, version),
             oldest_time_ms: Sample::sample(random, version),
             keeps_oldest: Sample::sample(random, version),
+            awaits_markers: Sample::sample(random, version),
+            cleaned_end_offset: Sample::sample(random, version),
         }
     }
 }

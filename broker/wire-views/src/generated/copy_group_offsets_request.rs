@@ -15,6 +15,9 @@ impl Json for CopyGroupOffsetsRequest {
         if !self.checked_groups.is_empty() {
             object.insert("checkedGroups".to_owned(), self.checked_groups.json(version));
         }
+        if self.cut_id != 0 {
+            object.insert("cutId".to_owned(), self.cut_id.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -29,6 +32,7 @@ impl Sample for CopyGroupOffsetsRequest {
             after_topic: Sample::sample(random, version),
             after_partition: Sample::sample(random, version),
             checked_groups: Sample::sample(random, version),
+            cut_id: Sample::sample(random, version),
         }
     }
 }

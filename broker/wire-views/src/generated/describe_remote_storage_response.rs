@@ -90,6 +90,21 @@ impl Json for DescribedBackup {
         if !self.warning.is_empty() {
             object.insert("warning".to_owned(), self.warning.json(version));
         }
+        if self.is_consistent {
+            object.insert("isConsistent".to_owned(), self.is_consistent.json(version));
+        }
+        if !self.inconsistency.is_empty() {
+            object.insert("inconsistency".to_owned(), self.inconsistency.json(version));
+        }
+        if self.erasure_time_ms != -1 {
+            object.insert("erasureTimeMs".to_owned(), self.erasure_time_ms.json(version));
+        }
+        if self.is_erasing {
+            object.insert("isErasing".to_owned(), self.is_erasing.json(version));
+        }
+        if !self.erasure_remainders.is_empty() {
+            object.insert("erasureRemainders".to_owned(), self.erasure_remainders.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -111,6 +126,11 @@ impl Sample for DescribedBackup {
             verify_interval_ms: Sample::sample(random, version),
             lacking_partition_count: Sample::sample(random, version),
             warning: Sample::sample(random, version),
+            is_consistent: Sample::sample(random, version),
+            inconsistency: Sample::sample(random, version),
+            erasure_time_ms: Sample::sample(random, version),
+            is_erasing: Sample::sample(random, version),
+            erasure_remainders: Sample::sample(random, version),
         }
     }
 }

@@ -40,6 +40,12 @@ impl Json for DescribedPoint {
         object.insert("lackingPartitionCount".to_owned(), self.lacking_partition_count.json(version));
         object.insert("isImmutable".to_owned(), self.is_immutable.json(version));
         object.insert("pins".to_owned(), self.pins.json(version));
+        if self.is_consistent {
+            object.insert("isConsistent".to_owned(), self.is_consistent.json(version));
+        }
+        if !self.inconsistency.is_empty() {
+            object.insert("inconsistency".to_owned(), self.inconsistency.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -57,6 +63,8 @@ impl Sample for DescribedPoint {
             lacking_partition_count: Sample::sample(random, version),
             is_immutable: Sample::sample(random, version),
             pins: Sample::sample(random, version),
+            is_consistent: Sample::sample(random, version),
+            inconsistency: Sample::sample(random, version),
         }
     }
 }

@@ -143,6 +143,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::DescribeFollowerLag, Some((0, 0)), None),
     (ApiKey::DescribeClients, Some((0, 0)), None),
     (ApiKey::DescribeSession, Some((0, 0)), Some((0, 0))),
+    (ApiKey::CutBackup, Some((0, 0)), None),
 ];
 
 #[cfg(test)]

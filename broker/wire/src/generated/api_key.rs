@@ -109,4 +109,5 @@ crate::api_key::api_keys! {
     20014 DescribeFollowerLag 0..=0 Some(0);
     20015 DescribeClients 0..=0 Some(0);
     20016 DescribeSession 0..=0 Some(0);
+    20017 CutBackup 0..=0 Some(0);
 }

@@ -63,6 +63,8 @@ pub struct CheckedBackupPartition {
     pub oldest_bytes: i64,
     pub oldest_time_ms: i64,
     pub keeps_oldest: bool,
+    pub awaits_markers: bool,
+    pub cleaned_end_offset: i64,
 }
 
 impl Default for CheckedBackupPartition {
@@ -81,6 +83,8 @@ impl Default for CheckedBackupPartition {
             oldest_bytes: -1,
             oldest_time_ms: -1,
             keeps_oldest: false,
+            awaits_markers: false,
+            cleaned_end_offset: 0,
         }
     }
 }
@@ -100,6 +104,8 @@ impl CheckedBackupPartition {
         let mut oldest_bytes = -1;
         let mut oldest_time_ms = -1;
         let mut keeps_oldest = false;
+        let mut awaits_markers = false;
+        let mut cleaned_end_offset = 0;
         d.tagged_fields(|d, tag| {
             match tag {
                 0 => obstacle = d.i8()?,
@@ -110,6 +116,8 @@ impl CheckedBackupPartition {
                 5 => oldest_bytes = d.i64()?,
                 6 => oldest_time_ms = d.i64()?,
                 7 => keeps_oldest = d.bool()?,
+                8 => awaits_markers = d.bool()?,
+                9 => cleaned_end_offset = d.i64()?,
                 _ => return Ok(false),
             }
             Ok(true)
@@ -128,6 +136,8 @@ impl CheckedBackupPartition {
             oldest_bytes,
             oldest_time_ms,
             keeps_oldest,
+            awaits_markers,
+            cleaned_end_offset,
         })
     }
 
@@ -145,6 +155,8 @@ impl CheckedBackupPartition {
         let has_oldest_bytes = self.oldest_bytes != -1;
         let has_oldest_time_ms = self.oldest_time_ms != -1;
         let has_keeps_oldest = self.keeps_oldest;
+        let has_awaits_markers = self.awaits_markers;
+        let has_cleaned_end_offset = self.cleaned_end_offset != 0;
         e.unsigned_varint(
             u32::from(has_obstacle)
                 + u32::from(has_start_offset)
@@ -153,7 +165,9 @@ impl CheckedBackupPartition {
                 + u32::from(has_free_bytes)
                 + u32::from(has_oldest_bytes)
                 + u32::from(has_oldest_time_ms)
-                + u32::from(has_keeps_oldest),
+                + u32::from(has_keeps_oldest)
+                + u32::from(has_awaits_markers)
+                + u32::from(has_cleaned_end_offset),
         );
         if has_obstacle {
             e.tagged_field(0, |e| {
@@ -200,6 +214,18 @@ impl CheckedBackupPartition {
         if has_keeps_oldest {
             e.tagged_field(7, |e| {
                 e.bool(self.keeps_oldest);
+                Ok(())
+            })?;
+        }
+        if has_awaits_markers {
+            e.tagged_field(8, |e| {
+                e.bool(self.awaits_markers);
+                Ok(())
+            })?;
+        }
+        if has_cleaned_end_offset {
+            e.tagged_field(9, |e| {
+                e.i64(self.cleaned_end_offset);
                 Ok(())
             })?;
         }

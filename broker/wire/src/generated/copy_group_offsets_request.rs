@@ -11,6 +11,7 @@ pub struct CopyGroupOffsetsRequest {
     pub after_topic: String,
     pub after_partition: i32,
     pub checked_groups: Vec<String>,
+    pub cut_id: i64,
 }
 
 impl Message for CopyGroupOffsetsRequest {
@@ -27,9 +28,11 @@ impl Message for CopyGroupOffsetsRequest {
         let after_topic = d.string(true)?;
         let after_partition = d.i32()?;
         let mut checked_groups = Vec::new();
+        let mut cut_id = 0;
         d.tagged_fields(|d, tag| {
             match tag {
                 0 => checked_groups = d.array(true, |d| d.string(true))?,
+                1 => cut_id = d.i64()?,
                 _ => return Ok(false),
             }
             Ok(true)
@@ -42,6 +45,7 @@ impl Message for CopyGroupOffsetsRequest {
             after_topic,
             after_partition,
             checked_groups,
+            cut_id,
         })
     }
 
@@ -59,13 +63,20 @@ impl Message for CopyGroupOffsetsRequest {
         e.string(&self.after_topic, true)?;
         e.i32(self.after_partition);
         let has_checked_groups = !self.checked_groups.is_empty();
-        e.unsigned_varint(u32::from(has_checked_groups));
+        let has_cut_id = self.cut_id != 0;
+        e.unsigned_varint(u32::from(has_checked_groups) + u32::from(has_cut_id));
         if has_checked_groups {
             e.tagged_field(0, |e| {
                 e.array_len(self.checked_groups.len(), true)?;
                 for item in &self.checked_groups {
                     e.string(item, true)?;
                 }
+                Ok(())
+            })?;
+        }
+        if has_cut_id {
+            e.tagged_field(1, |e| {
+                e.i64(self.cut_id);
                 Ok(())
             })?;
         }

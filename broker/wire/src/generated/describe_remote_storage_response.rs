@@ -197,6 +197,11 @@ pub struct DescribedBackup {
     pub verify_interval_ms: i64,
     pub lacking_partition_count: i32,
     pub warning: String,
+    pub is_consistent: bool,
+    pub inconsistency: String,
+    pub erasure_time_ms: i64,
+    pub is_erasing: bool,
+    pub erasure_remainders: Vec<String>,
 }
 
 impl Default for DescribedBackup {
@@ -216,6 +221,11 @@ impl Default for DescribedBackup {
             verify_interval_ms: -1,
             lacking_partition_count: 0,
             warning: String::new(),
+            is_consistent: false,
+            inconsistency: String::new(),
+            erasure_time_ms: -1,
+            is_erasing: false,
+            erasure_remainders: Vec::new(),
         }
     }
 }
@@ -236,6 +246,11 @@ impl DescribedBackup {
         let mut verify_interval_ms = -1;
         let mut lacking_partition_count = 0;
         let mut warning = String::new();
+        let mut is_consistent = false;
+        let mut inconsistency = String::new();
+        let mut erasure_time_ms = -1;
+        let mut is_erasing = false;
+        let mut erasure_remainders = Vec::new();
         d.tagged_fields(|d, tag| {
             match tag {
                 0 => is_immutable = d.bool()?,
@@ -245,6 +260,11 @@ impl DescribedBackup {
                 4 => verify_interval_ms = d.i64()?,
                 5 => lacking_partition_count = d.i32()?,
                 6 => warning = d.string(true)?,
+                7 => is_consistent = d.bool()?,
+                8 => inconsistency = d.string(true)?,
+                9 => erasure_time_ms = d.i64()?,
+                10 => is_erasing = d.bool()?,
+                11 => erasure_remainders = d.array(true, |d| d.string(true))?,
                 _ => return Ok(false),
             }
             Ok(true)
@@ -264,6 +284,11 @@ impl DescribedBackup {
             verify_interval_ms,
             lacking_partition_count,
             warning,
+            is_consistent,
+            inconsistency,
+            erasure_time_ms,
+            is_erasing,
+            erasure_remainders,
         })
     }
 
@@ -282,6 +307,11 @@ impl DescribedBackup {
         let has_verify_interval_ms = self.verify_interval_ms != -1;
         let has_lacking_partition_count = self.lacking_partition_count != 0;
         let has_warning = !self.warning.is_empty();
+        let has_is_consistent = self.is_consistent;
+        let has_inconsistency = !self.inconsistency.is_empty();
+        let has_erasure_time_ms = self.erasure_time_ms != -1;
+        let has_is_erasing = self.is_erasing;
+        let has_erasure_remainders = !self.erasure_remainders.is_empty();
         e.unsigned_varint(
             u32::from(has_is_immutable)
                 + u32::from(has_verified_point)
@@ -289,7 +319,12 @@ impl DescribedBackup {
                 + u32::from(has_verified_age_ms)
                 + u32::from(has_verify_interval_ms)
                 + u32::from(has_lacking_partition_count)
-                + u32::from(has_warning),
+                + u32::from(has_warning)
+                + u32::from(has_is_consistent)
+                + u32::from(has_inconsistency)
+                + u32::from(has_erasure_time_ms)
+                + u32::from(has_is_erasing)
+                + u32::from(has_erasure_remainders),
         );
         if has_is_immutable {
             e.tagged_field(0, |e| {
@@ -330,6 +365,39 @@ impl DescribedBackup {
         if has_warning {
             e.tagged_field(6, |e| {
                 e.string(&self.warning, true)?;
+                Ok(())
+            })?;
+        }
+        if has_is_consistent {
+            e.tagged_field(7, |e| {
+                e.bool(self.is_consistent);
+                Ok(())
+            })?;
+        }
+        if has_inconsistency {
+            e.tagged_field(8, |e| {
+                e.string(&self.inconsistency, true)?;
+                Ok(())
+            })?;
+        }
+        if has_erasure_time_ms {
+            e.tagged_field(9, |e| {
+                e.i64(self.erasure_time_ms);
+                Ok(())
+            })?;
+        }
+        if has_is_erasing {
+            e.tagged_field(10, |e| {
+                e.bool(self.is_erasing);
+                Ok(())
+            })?;
+        }
+        if has_erasure_remainders {
+            e.tagged_field(11, |e| {
+                e.array_len(self.erasure_remainders.len(), true)?;
+                for item in &self.erasure_remainders {
+                    e.string(item, true)?;
+                }
                 Ok(())
             })?;
         }

@@ -63,6 +63,8 @@ pub struct DescribedPoint {
     pub lacking_partition_count: i32,
     pub is_immutable: bool,
     pub pins: Vec<String>,
+    pub is_consistent: bool,
+    pub inconsistency: String,
 }
 
 impl Default for DescribedPoint {
@@ -78,6 +80,8 @@ impl Default for DescribedPoint {
             lacking_partition_count: -1,
             is_immutable: false,
             pins: Vec::new(),
+            is_consistent: false,
+            inconsistency: String::new(),
         }
     }
 }
@@ -94,7 +98,16 @@ impl DescribedPoint {
         let lacking_partition_count = d.i32()?;
         let is_immutable = d.bool()?;
         let pins = d.array(true, |d| d.string(true))?;
-        d.skip_tagged_fields()?;
+        let mut is_consistent = false;
+        let mut inconsistency = String::new();
+        d.tagged_fields(|d, tag| {
+            match tag {
+                0 => is_consistent = d.bool()?,
+                1 => inconsistency = d.string(true)?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
         Ok(Self {
             name,
             damage,
@@ -106,6 +119,8 @@ impl DescribedPoint {
             lacking_partition_count,
             is_immutable,
             pins,
+            is_consistent,
+            inconsistency,
         })
     }
 
@@ -123,7 +138,22 @@ impl DescribedPoint {
         for item in &self.pins {
             e.string(item, true)?;
         }
-        e.no_tagged_fields();
+        let has_is_consistent = self.is_consistent;
+        let has_inconsistency = !self.inconsistency.is_empty();
+        e.unsigned_varint(u32::from(has_is_consistent) + u32::from(has_inconsistency));
+        if has_is_consistent {
+            e.tagged_field(0, |e| {
+                e.bool(self.is_consistent);
+                Ok(())
+            })?;
+        }
+        if has_inconsistency {
+            e.tagged_field(1, |e| {
+                e.string(&self.inconsistency, true)?;
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 }

@@ -210,6 +210,28 @@ pub fn detecting_test(mistake: Mistake) -> Test {
         Mistake::OffsetsAreSavedLast =>
             Node.test("tiered::points::a_group_does_not_skip_input_whose_output_came_after_the_point")
                 .failing_with(UNEQUAL),
+        Mistake::TransactionWithoutItsEndIsCommitted =>
+            Node.test("tiered::transactions::no_restore_or_recovery_commits_a_transaction_whose_end_it_lacks"),
+        Mistake::CommitsAreNotPaused =>
+            Node.test("tiered::transactions::every_point_has_each_transfer_whole_and_with_its_offset"),
+        Mistake::FootersAreNotAmended =>
+            Node.test("tiered::transactions::a_tiered_transaction_that_a_recovery_aborts_stays_aborted_in_the_bucket"),
+        Mistake::PointsComeFromTheListingAlone =>
+            Node.test("tiered::listings::a_point_that_the_listing_lacks_keeps_its_records_and_restores"),
+        Mistake::UnlistedObjectIsMissing =>
+            Node.test("tiered::listings::an_object_that_the_listing_lacks_is_restored"),
+        Mistake::SweepDeletesOnlyListedObjects =>
+            Node.test("tiered::listings::an_erasure_deletes_what_the_listing_lacks_and_says_that_it_cannot_be_sure"),
+        Mistake::EmptiedFolderIsAnUnfinishedPoint =>
+            Node.test("tiered::listings::emptied_folders_keep_nothing"),
+        Mistake::MarksOfEarlierOwnersAreIgnored =>
+            Node.test("tiered::takeovers::a_topic_that_an_earlier_owner_has_deleted_is_erased"),
+        Mistake::ExpiryTrustsTheWallClock =>
+            Node.test("tiered::clocks::brokers_that_start_with_a_clock_far_ahead_expire_nothing_early"),
+        Mistake::HeadIsNotRebuilt =>
+            Node.test("tiered::takeovers::a_cluster_that_takes_its_bucket_back_has_its_tiered_records"),
+        Mistake::LogFollowsAnotherOwnersStart =>
+            Node.test("tiered::takeovers::the_retention_of_another_owner_deletes_nothing_of_a_cluster_that_takes_its_bucket_back"),
         Mistake::HeadForgetsItsManifests =>
             Node.test("tiered::mishaps::a_wrong_retention_takes_nothing_from_a_point"),
         Mistake::SweepIgnoresLaterPoints =>

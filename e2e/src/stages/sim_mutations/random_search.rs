@@ -46,8 +46,21 @@ const TRANSACTIONAL_MISTAKES: &[(Mistake, &[&str])] = &[
     (Mistake::StaleMemberEpochMayCommit, &["exactly once"]),
 ];
 /// The mistakes that random faults expose too seldom for a search.
-const UNSEARCHED_MISTAKES: &[Mistake] =
-    &[Mistake::OffsetsAreSavedLast, Mistake::CompactedBatchesAreAppendedToTheBackup];
+const UNSEARCHED_MISTAKES: &[Mistake] = &[
+    Mistake::OffsetsAreSavedLast,
+    Mistake::CompactedBatchesAreAppendedToTheBackup,
+    Mistake::TransactionWithoutItsEndIsCommitted,
+    Mistake::CommitsAreNotPaused,
+    Mistake::FootersAreNotAmended,
+    Mistake::PointsComeFromTheListingAlone,
+    Mistake::UnlistedObjectIsMissing,
+    Mistake::SweepDeletesOnlyListedObjects,
+    Mistake::EmptiedFolderIsAnUnfinishedPoint,
+    Mistake::MarksOfEarlierOwnersAreIgnored,
+    Mistake::ExpiryTrustsTheWallClock,
+    Mistake::HeadIsNotRebuilt,
+    Mistake::LogFollowsAnotherOwnersStart,
+];
 /// The percentage of their mistakes that the basic and queue workloads must find.
 const DETECTED_PERCENT_MIN: usize = 95;
 /// The prefix of the failure of a seed whose clients made too little progress. It does not count as a detection.

@@ -14,6 +14,10 @@ pub struct BackupStatus {
     /// Number of partitions that were unavailable, so that the point lacks their last records. Absent if none was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lacking_partitions: Option<u32>,
+    /// Why the point is not consistent across partitions and group offsets, so that an exact restore may split transactions.
+    /// Absent if it is consistent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inconsistency: Option<String>,
     /// Name of the newest recovery point that the brokers have verified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verified_point: Option<String>,

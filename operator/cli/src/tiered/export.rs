@@ -253,7 +253,7 @@ impl Export {
         }
 
         segments
-            .finish(&end.lost_markers(&end.producers), env.wall_clock())
+            .finish(&remote::lost_markers(&end.producers, end.offset), env.wall_clock())
             .map(Some)
             .map_err(|error| self.unwritable(error))
     }

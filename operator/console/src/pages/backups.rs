@@ -148,6 +148,8 @@ fn point(point: &ListedPoint) -> Value {
         "partitions": summary.map(|it| it.partition_count),
         "groups": summary.map(|it| it.group_count),
         "lackingPartitions": summary.map(|it| it.lacking_partition_count),
+        "consistent": summary.map(|it| it.inconsistency.is_none()),
+        "inconsistency": summary.and_then(|it| it.inconsistency.as_ref()),
         "immutable": summary.is_some_and(|it| it.is_immutable),
     })
 }

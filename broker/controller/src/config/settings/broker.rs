@@ -136,6 +136,8 @@ pub const OFFSETS_TOPIC_REPLICATION_FACTOR: BrokerSetting<i16> =
     Setting::named("offsets.topic.replication.factor");
 pub const OFFSETS_TOPIC_SEGMENT_BYTES: BrokerSetting<i32> = Setting::named("offsets.topic.segment.bytes");
 pub const OTTLA_LOG_LEVEL: BrokerSetting<String> = Setting::named("ottla.log.level");
+pub const OTTLA_REMOTE_BACKUP_COMMIT_PAUSE_MS: BrokerSetting<i32> =
+    Setting::named("ottla.remote.backup.commit.pause.ms");
 pub const OTTLA_REMOTE_BACKUP_ENABLE: BrokerSetting<bool> = Setting::named("ottla.remote.backup.enable");
 pub const OTTLA_REMOTE_BACKUP_EXCLUDE_TOPICS: BrokerSetting<Vec<String>> =
     Setting::named("ottla.remote.backup.exclude.topics");

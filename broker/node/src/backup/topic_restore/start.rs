@@ -77,9 +77,10 @@ impl<E: Env> Backup<E> {
         let own_value =
             |key: &str| creation.configs.iter().find(|it| it.name == key).map(|it| it.value.as_str());
         let config = self.node.configs(&self.metadata.image()).effective_topic(own_value);
+        let warning = Some(restore.warning.clone()).filter(|warning| !warning.is_empty());
         *report = Some(TopicRestorePlan {
             groups: restore.groups.clone(),
-            warnings: Vec::from_iter(Some(restore.warning.clone()).filter(|warning| !warning.is_empty())),
+            warnings: warning.into_iter().chain(plan.point_warning()).collect(),
             ..plan.report(self.reader(), &plan.topics[0], &config, self.node.env.wall_clock()).await?
         });
 
@@ -193,7 +194,9 @@ impl<E: Env> Backup<E> {
     /// Whether a restore to a time needs a point that the backup has yet to write.
     fn lacks_point_after(&self, moment: &Moment) -> bool {
         let Moment::Time(time) = moment else { return false };
-        self.duty() == Some(Duty::BackUp) && self.value(BackupKey::PointTime) < Some(time.0)
+        let newest = self.value(BackupKey::PointTime).map(TimestampMs);
+        let newest = newest.filter(|newest| !remote::is_in_future(*newest, self.node.env.wall_clock()));
+        self.duty() == Some(Duty::BackUp) && newest < Some(*time)
     }
 
     async fn prepare(

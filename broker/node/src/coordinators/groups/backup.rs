@@ -1,24 +1,19 @@
-//! Reads the offsets of one partition of `__consumer_offsets` for a recovery point, and commits those of a restore.
+//! CopyGroupOffsets: commits the offsets of a restore, or else returns those for a recovery point.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use coordinator::{GroupCoordinator, GroupRequest, GroupResponse};
 use env::Env;
 use futures::{StreamExt, TryStreamExt};
-use image::MetadataImage;
-use model::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, group_partition};
+use model::{ErrorCode, LeaderEpoch, PartitionIndex, group_partition};
 use remote::{GroupOffset, decode_items};
-use share::ShareKey;
 use wire::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use wire::{CopyGroupOffsetsRequest, OffsetCommitRequest};
 
-use super::{Caller, Groups, ImageTopics, OFFSETS_TOPIC, TopicFilter};
+use super::{Caller, Groups, OFFSETS_TOPIC, TopicFilter};
 use crate::coordinators::runtime::Shard;
 use crate::replicas::Logs;
 
-/// A page ends at this size.
-const PAGE_BYTES: usize = 128 << 10;
 /// The last version that names topics.
 const COMMIT_VERSION: i16 = 8;
 const CONCURRENT_COMMITS: usize = 64;
@@ -32,6 +27,10 @@ impl<E: Env> Groups<E> {
         request: &CopyGroupOffsetsRequest,
     ) -> Result<Vec<GroupOffset>, ErrorCode> {
         let image = self.metadata.image();
+        if request.cut_id != 0 {
+            return self.noted_page(request, &image);
+        }
+
         let index = PartitionIndex(request.partition);
         let (shard, topic) =
             self.runtime.shard(index).zip(image.topic(OFFSETS_TOPIC)).ok_or(ErrorCode::NotCoordinator)?;
@@ -66,52 +65,8 @@ impl<E: Env> Groups<E> {
                 .map(|()| Vec::new())
                 .map_err(|_| ErrorCode::KafkaStorageError);
         }
-        let last = (&*request.after_group, &*request.after_topic, request.after_partition);
-        let read = |state: &GroupCoordinator| {
-            let topics = ImageTopics(&image);
-            let start_offset = |(group, topic, partition): (&str, &str, i32)| {
-                let group = group.to_owned();
-                let topic = topic.to_owned();
-                let offset = Offset::UNKNOWN;
-                let epoch = LeaderEpoch::NONE;
-                GroupOffset {
-                    group,
-                    topic,
-                    partition,
-                    offset,
-                    epoch,
-                    metadata: String::new(),
-                    is_share: true,
-                }
-            };
 
-            let committed =
-                state.offsets_after(last, &topics).filter(|(key, _)| is_own(key.0)).map(|(key, it)| {
-                    GroupOffset {
-                        offset: Offset(it.offset),
-                        epoch: LeaderEpoch(it.leader_epoch),
-                        metadata: it.metadata.to_string(),
-                        is_share: false,
-                        ..start_offset(key)
-                    }
-                });
-
-            let shared = state.share_groups_from(last.0).filter(|(id, ..)| is_own(id)).flat_map(
-                |(id, _, partitions)| {
-                    BTreeSet::from_iter(partitions.iter().filter_map(|(topic, index)| {
-                        Some((&**id, &*image.topic_by_id(*topic)?.name, *index))
-                    }))
-                },
-            );
-
-            let mut both =
-                [first_page(committed), first_page(shared.filter(|key| *key > last).map(start_offset))]
-                    .concat();
-            both.sort_by(|a, b| a.group.cmp(&b.group));
-            first_page(both)
-        };
-        let mut page = self.runtime.read(&shard, read).await?;
-        self.add_start_offsets(&mut page, &image).await.map(|()| page)
+        self.current_page(&shard, request, &image).await
     }
 
     /// As an administrator would, so the retention of the offsets starts anew.
@@ -144,34 +99,6 @@ impl<E: Env> Groups<E> {
             };
         codes.into_iter().find(|code| *code != 0).map_or(Ok(()), |code| Err(ErrorCode::from_code(code)))
     }
-
-    /// Reads the start offsets of a page's share groups. One that is not set yet stays negative.
-    async fn add_start_offsets(
-        &self,
-        page: &mut [GroupOffset],
-        image: &MetadataImage,
-    ) -> Result<(), ErrorCode> {
-        let keys = Vec::from_iter(page.iter().filter(|it| it.is_share).map(|it| ShareKey {
-            group_id: it.group.as_str().into(),
-            topic_id: image.topic(&it.topic).map(|topic| topic.id).unwrap_or_default(),
-            partition: it.partition,
-        }));
-        let states = self.store.summaries(&keys, self.node.config.request_timeout / 2).await;
-        for (offset, state) in page.iter_mut().filter(|it| it.is_share).zip(states) {
-            offset.offset = state?.start_offset;
-        }
-        Ok(())
-    }
-}
-
-fn first_page(offsets: impl IntoIterator<Item = GroupOffset>) -> Vec<GroupOffset> {
-    let mut size_bytes = 0;
-    let fits = |offset: &GroupOffset| {
-        let has_room = size_bytes < PAGE_BYTES;
-        size_bytes += remote::PointItem::size_bytes(offset);
-        has_room
-    };
-    offsets.into_iter().take_while(fits).collect()
 }
 
 fn alter_request(offsets: &[GroupOffset]) -> GroupRequest {

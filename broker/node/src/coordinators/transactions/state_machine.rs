@@ -44,6 +44,8 @@ pub(super) struct Completion {
     /// Until when requests wait for it. Later ones fail at once, so that one unavailable partition does not delay the
     /// other transactions on a connection again and again.
     pub(super) wait_until: Instant,
+    /// When the transaction was prepared or loaded.
+    pub(super) since: Instant,
     is_complete: watch::Sender<bool>,
 }
 
@@ -58,9 +60,13 @@ pub(crate) struct ShardDecision {
 impl Completion {
     /// Returns when the transaction is complete, or at `wait_until`.
     pub(super) async fn wait(&self, env: &impl Env) {
+        env::timeout(env, self.wait_until.saturating_since(env.now()), self.completed()).await;
+    }
+
+    /// Returns when all markers are committed. That never happens if another broker has become the coordinator.
+    pub(super) async fn completed(&self) {
         let mut is_complete = self.is_complete.subscribe();
-        let completed = async { is_complete.wait_for(|is_complete| *is_complete).await.is_ok() };
-        env::timeout(env, self.wait_until.saturating_since(env.now()), completed).await;
+        let _ = is_complete.wait_for(|is_complete| *is_complete).await;
     }
 }
 
@@ -77,6 +83,15 @@ impl TransactionShard {
         self.completions.get(transactional_id)
     }
 
+    /// The transactions that are committed, and still lack markers.
+    pub(super) fn unfinished_commits(&self) -> Vec<Arc<Completion>> {
+        let commits = self
+            .coordinator
+            .prepared()
+            .filter(|id| self.coordinator.markers(id).is_some_and(|it| it.is_commit));
+        commits.filter_map(|id| self.completion(id).cloned()).collect()
+    }
+
     /// Whether `completion` is still to be carried out for this shard.
     pub(super) fn awaits(&self, completion: &Arc<Completion>) -> bool {
         self.completion(&completion.transactional_id).is_some_and(|own| Arc::ptr_eq(own, completion))
@@ -87,6 +102,7 @@ impl TransactionShard {
             transactional_id: Arc::clone(&transactional_id),
             partition: self.partition,
             wait_until: now + self.context.config.completion_wait_max,
+            since: now,
             is_complete: watch::Sender::new(false),
         });
         self.completions.insert(transactional_id, Arc::clone(&completion));

@@ -86,6 +86,7 @@ no_changes!(
     CheckBackupPartitionsRequest,
     ControllerRegistrationRequest,
     CopyGroupOffsetsRequest,
+    CutBackupRequest,
     DeleteShareGroupStateRequest,
     EndQuorumEpochRequest,
     FetchSnapshotRequest,

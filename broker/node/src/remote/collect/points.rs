@@ -1,12 +1,22 @@
 //! Reads, writes and deletes the objects of recovery points. `backup` decides what they contain and how long they stay.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use env::{Env, ObjectVersion, PutCondition};
-use remote::{Garbage, KeptPoints, LaterPoints, PartitionId, Pins, PointTopic, keys};
+use remote::{Garbage, KeptPoints, LaterPoints, PartitionId, Pins, PointIndex, PointTopic, Section, keys};
 use restore::Reader;
 
 use super::Collector;
-use crate::remote::{RemoteError, RemoteOwner};
+use crate::remote::{RemoteError, RemoteErrorKind, RemoteOwner};
+
+/// Which objects of a revoked point are deleted.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PointParts {
+    All,
+    /// The topics show the sweeps which manifests the point has released, even if a listing lacks them.
+    AllButTopics,
+}
 
 impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
     /// What the points with these `names`, which are all of the bucket, say about some partitions.
@@ -18,17 +28,29 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
         let (pins, _) = self.reads.reader().retrying(|| self.store.read_pins()).await?;
 
         let mut points = KeptPoints::new(partitions);
+        mistakes::inject!(EmptiedFolderIsAnUnfinishedPoint => let names = &self.store.folders(keys::POINTS).await?);
         for name in names {
             match self.reads.reader().retrying(|| self.read_topics_by_name(name)).await {
                 Ok(Some(topics)) => points.add_complete(name, &topics),
                 // Only a complete point is pinned, so its `complete` is lost, and may be put back.
                 Ok(None) if pins.keeps(name) => points.add_unreadable(name),
-                Ok(None) => points.add_unfinished(name),
+                Ok(None) => self.add_incomplete(&mut points, name).await?,
                 Err(error) if error.is_corruption() => points.add_unreadable(name),
                 Err(error) => return Err(error),
             }
         }
         Ok(points)
+    }
+
+    async fn add_incomplete(&self, points: &mut KeptPoints, name: &str) -> Result<(), RemoteError> {
+        let is_begun = self.store.is_point_begun(name).await?;
+        mistakes::inject!(EmptiedFolderIsAnUnfinishedPoint => let is_begun = true);
+        if is_begun {
+            points.add_unfinished(name);
+        } else {
+            points.add_revoked(name, &self.reads.reader().remaining_topics(name).await?);
+        }
+        Ok(())
     }
 
     /// `None` unless the point is complete.
@@ -67,14 +89,65 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
         self.deletions.delete_all(&mut complete.collect()).await
     }
 
-    /// Deletes the folder of a point that is revoked.
-    pub(crate) async fn delete_parts(&self, name: &str, pins: &Pins) -> Result<(), RemoteError> {
+    /// Deletes objects in the folder of a point that is revoked.
+    pub(crate) async fn delete_parts(
+        &self,
+        name: &str,
+        parts: PointParts,
+        pins: &Pins,
+    ) -> Result<(), RemoteError> {
         let folder = keys::point(name);
-        let mut parts = Vec::new();
-        let add = |part: &str| parts.push(Garbage::in_point(name, format!("{folder}{part}"), pins));
-        self.store.for_each_object(&folder, add).await?;
+        let mut found = BTreeSet::new();
+        self.store.for_each_object(&folder, |part| found.extend([format!("{folder}{part}")])).await?;
 
-        self.deletions.delete_all(&mut parts).await
+        // Parts are numbered without a gap, so those that the listing lacks can be found.
+        let reader = self.reads.reader();
+        for section in [Section::Topics, Section::Metadata, Section::Offsets] {
+            for key in (0..).map(|index| keys::point_part(name, section, index)) {
+                if !found.contains(&key) && !reader.exists(&key).await? {
+                    break;
+                }
+                found.insert(key);
+            }
+        }
+        let cut = keys::point_cut(name);
+        if !found.contains(&cut) && reader.exists(&cut).await? {
+            found.insert(cut);
+        }
+
+        if parts == PointParts::AllButTopics {
+            let topics = format!("{folder}{}-", Section::Topics.name());
+            found.retain(|key| !key.starts_with(&topics));
+        }
+        let mut garbage = found.into_iter().map(|key| Garbage::in_point(name, key, pins)).collect();
+        self.deletions.delete_all(&mut garbage).await
+    }
+
+    /// Changes the index of the points, which is written anew if it is missing or corrupt.
+    pub(crate) async fn update_index(&self, added: &[String], removed: &[String]) -> Result<(), RemoteError> {
+        let (stored, version) = match self.store.get(keys::POINT_INDEX, PointIndex::decode).await {
+            Ok(found) => found.map(|(index, version, _)| (index, version)).unzip(),
+            Err(error) if error.kind == RemoteErrorKind::Missing => {
+                tracing::warn!(%error, "the index of the recovery points is corrupt; writing it again from the listing");
+                let corrupt = self.store.get(keys::POINT_INDEX, |_| Ok::<_, String>(())).await?;
+                (None, corrupt.map(|(_, version, _)| version))
+            }
+            Err(error) => return Err(error),
+        };
+
+        let mut index = stored.clone().unwrap_or_default();
+        index.0.extend(added.iter().cloned());
+        for name in removed {
+            index.0.remove(name);
+        }
+        if stored.as_ref() == Some(&index) || version.is_none() && index.0.is_empty() {
+            return Ok(());
+        }
+
+        // The condition keeps a former coordinator from dropping a point that its successor has added.
+        self.ownership.confirm_ownership().await?;
+        let condition = version.map_or(PutCondition::IfAbsent, PutCondition::IfMatch);
+        self.store.put(keys::POINT_INDEX, vec![index.encode()], condition).await.map(drop)
     }
 
     /// Replaces an object `pins` that is missing or corrupt.

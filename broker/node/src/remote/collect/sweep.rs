@@ -15,10 +15,13 @@ use futures::StreamExt;
 use image::BackupKey;
 use model::{Instant, TimestampMs};
 use parking_lot::Mutex;
-use remote::{FolderListing, FolderSweep, Head, KeptPoints, LaterPoints, SweepOutcome};
-use restore::Reading;
+use remote::{
+    Entry, FolderListing, FolderSweep, Head, KeptPoints, LaterPoints, ManifestName, Page, SweepOutcome, keys,
+};
+use restore::{Reading, Store as _};
 
 use super::Collector;
+use super::erasure::ErasureCheck;
 use crate::remote::context::with_log;
 use crate::remote::upload::HeadWriter;
 use crate::remote::upload::Term;
@@ -41,7 +44,11 @@ pub(super) struct SharedPoints {
 
 /// What the sweeps keep of one partition.
 #[derive(Default)]
-pub(crate) struct SweepState(Mutex<SweepSchedule>);
+pub(crate) struct SweepState {
+    schedule: Mutex<SweepSchedule>,
+    /// May be locked under the log's lock.
+    pub(super) erasure: Mutex<Option<ErasureCheck>>,
+}
 
 /// When a partition is swept next.
 #[derive(Clone, Copy, Default)]
@@ -75,18 +82,13 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
     pub(crate) fn begin_term(&self, partition: &P, term: Term) {
         let schedule =
             if term.is_in_bucket { self.first_sweep_schedule(partition) } else { SweepSchedule::default() };
-        *partition.remote().sweep.0.lock() = SweepSchedule { term, ..schedule };
-    }
-
-    /// How often a partition is swept whose points may have released objects.
-    fn release_interval(&self) -> Duration {
-        (self.context.delete_delay().min(self.context.config.sweep_interval) / 2)
-            .max(self.context.config.check_interval)
+        *partition.remote().sweep.schedule.lock() = SweepSchedule { term, ..schedule };
+        *partition.remote().sweep.erasure.lock() = None;
     }
 
     /// How long one reading of the points is used.
     pub(super) fn points_lifetime(&self) -> Duration {
-        self.release_interval() / SPREAD_DIVISOR
+        self.context.release_interval() / SPREAD_DIVISOR
     }
 
     /// The schedule of a new leader. Its predecessor may not have swept since a recent deletion of points.
@@ -95,14 +97,14 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
         let erased = self
             .context
             .erased_time()
-            .filter(|time| age_ms(time) > self.release_interval().as_millis() as i64);
+            .filter(|time| age_ms(time) > self.context.release_interval().as_millis() as i64);
         SweepSchedule { erased, ..self.next_sweep_schedule(partition) }
     }
 
     fn next_sweep_schedule(&self, partition: &P) -> SweepSchedule {
         SweepSchedule {
             daily_at: self.next_turn(partition, self.context.config.sweep_interval),
-            release_at: self.next_turn(partition, self.release_interval()),
+            release_at: self.next_turn(partition, self.context.release_interval()),
             ..SweepSchedule::default()
         }
     }
@@ -122,13 +124,17 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
     }
 
     pub(crate) fn sweep_due_at(&self, partition: &P) -> Instant {
-        let schedule = *partition.remote().sweep.0.lock();
+        let schedule = *partition.remote().sweep.schedule.lock();
         let has_changed =
             partition.remote().upload.head().is_some_and(|head| {
                 head.has_manifests && Some(head.fingerprint) != schedule.clean_fingerprint
             });
 
-        let due_at = if !has_changed && !schedule.has_kept_more {
+        let is_requested =
+            partition.remote().sweep.erasure.lock().as_ref().is_some_and(ErasureCheck::needs_sweep);
+        let due_at = if is_requested {
+            Instant::default()
+        } else if !has_changed && !schedule.has_kept_more {
             schedule.daily_at
         } else if schedule.erased == self.context.erased_time() {
             schedule.daily_at.min(schedule.release_at)
@@ -180,31 +186,71 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
         Ok(points)
     }
 
-    /// Reads the manifests and pages that a sweep needs. One that cannot be read keeps all that it could name.
+    /// Reads the manifests and pages that a sweep needs. One that cannot be read keeps all that it could reference.
     pub(super) async fn find_garbage(
         &self,
         folder: &str,
         mut sweep: FolderSweep,
     ) -> Result<SweepOutcome, RemoteError> {
-        let reads = futures::stream::iter(sweep.needed_manifests())
-            .map(|name| async move { self.store.get(&name.key(folder), Head::decode).await });
+        let needed = sweep.needed_manifests();
+        self.read_manifests(folder, needed, |name, manifest| sweep.keep_manifest(name, manifest)).await?;
+        for entry in sweep.needed_pages() {
+            if let Some(page) = self.read_page(folder, &entry).await? {
+                sweep.keep_page(&entry, &page);
+            }
+        }
+
+        mistakes::inject!(SweepDeletesOnlyListedObjects => return Ok(sweep.finish()));
+        let released = sweep.released_manifests();
+        self.read_manifests(folder, released, |name, manifest| sweep.release_manifest(name, manifest))
+            .await?;
+        for entry in sweep.released_pages() {
+            if let Some(page) = self.read_page(folder, &entry).await? {
+                sweep.release_page(&page);
+            }
+        }
+        for name in sweep.unlisted_objects() {
+            if self.reads.reader().exists(&format!("{folder}{name}")).await? {
+                sweep.add_found(name);
+            }
+        }
+
+        let outcome = sweep.finish();
+        if outcome.is_listing_incomplete {
+            self.store.note_incomplete_listing(folder);
+        }
+        Ok(outcome)
+    }
+
+    /// Calls `visit` with each of the manifests that exists and is intact.
+    async fn read_manifests(
+        &self,
+        folder: &str,
+        names: Vec<ManifestName>,
+        mut visit: impl FnMut(&ManifestName, &Head),
+    ) -> Result<(), RemoteError> {
+        let reads = futures::stream::iter(names).map(|name| async move {
+            let read = self.store.get(&name.key(folder), Head::decode).await;
+            (name, read)
+        });
+
         let mut manifests = reads.buffered(CONCURRENT_READS);
-        while let Some(read) = manifests.next().await {
+        while let Some((name, read)) = manifests.next().await {
             match read {
-                Ok(Some((manifest, ..))) => sweep.keep_manifest(&manifest),
+                Ok(Some((manifest, ..))) => visit(&name, &manifest),
                 Err(error) if !error.is_corruption() => return Err(error),
                 Ok(None) | Err(_) => {}
             }
         }
+        Ok(())
+    }
 
-        for entry in sweep.needed_pages() {
-            match self.store.page(folder, &entry).await {
-                Ok(page) => sweep.keep_page(&entry, &page),
-                Err(error) if !error.is_corruption() => return Err(error),
-                Err(_) => {}
-            }
+    /// `None` if it is missing or corrupt.
+    async fn read_page(&self, folder: &str, entry: &Entry) -> Result<Option<Arc<Page>>, RemoteError> {
+        match self.store.page(folder, entry).await {
+            Err(error) if error.is_corruption() => Ok(None),
+            read => read.map(Some),
         }
-        Ok(sweep.finish())
     }
 
     pub(crate) async fn sweep_if_due(
@@ -214,7 +260,7 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
     ) -> Result<(), RemoteError> {
         let state = writer.partition.remote();
         if state.upload.take_orphans() {
-            state.sweep.0.lock().daily_at = Instant::default();
+            state.sweep.schedule.lock().daily_at = Instant::default();
         }
 
         // No head references the objects of an unfinished copy, so a sweep would delete them.
@@ -222,24 +268,28 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
         if !is_due || state.upload.term() != term || state.upload.is_recopying() {
             return Ok(());
         }
-        state.sweep.0.lock().not_before = self.context.node.env.now() + BUSY_BACKOFF;
+        state.sweep.schedule.lock().not_before = self.context.node.env.now() + BUSY_BACKOFF;
 
         let is_large = writer.head.has_manifests || !writer.head.pages.is_empty();
         let _turn = if is_large { self.sweep_turns.acquire().await.ok() } else { None };
 
         let erased = self.context.erased_time();
+        let is_requested = state.sweep.erasure.lock().as_ref().is_some_and(|check| check.is_met_by(erased));
         let swept = self.sweep(writer).await;
+        if is_requested && let Some(check) = &mut *state.sweep.erasure.lock() {
+            self.record_sweep(check, erased, &swept);
+        }
 
         if swept.is_ok() {
             writer.update_summary(term);
         }
 
-        let mut schedule = state.sweep.0.lock();
+        let mut schedule = state.sweep.schedule.lock();
         if schedule.term != term {
             return Ok(());
         }
         let leftover = match swept {
-            Ok(leftover) => leftover,
+            Ok(swept) => swept.leftover,
             Err(error) => {
                 schedule.not_before = self.context.node.env.now() + self.context.config.check_interval;
                 schedule.failure_count += 1;
@@ -256,39 +306,29 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
                 term,
                 erased,
                 clean_fingerprint: (leftover == Leftover::Nothing).then(|| writer.head.fingerprint()),
-                has_kept_more: leftover == Leftover::KeptObjects,
+                has_kept_more: leftover != Leftover::Nothing,
                 ..self.next_sweep_schedule(writer.partition)
             };
         }
         Ok(())
     }
 
-    async fn sweep(&self, writer: &mut HeadWriter<'_, E, P>) -> Result<Leftover, RemoteError> {
+    async fn sweep(&self, writer: &mut HeadWriter<'_, E, P>) -> Result<Swept, RemoteError> {
         // Without a head, the objects may be all that is left of a partition.
         if writer.version.is_none() {
-            return Ok(Leftover::Nothing);
+            return Ok(Leftover::Nothing.into());
         }
         if !writer.is_in_bucket && !writer.head.objects.is_empty() {
             if self.is_needed_by_points(writer).await? {
-                return Ok(Leftover::KeptObjects);
+                return Ok(Leftover::NeededHead.into());
             }
             self.clear(writer).await?;
         }
 
         let listing = self.store.list_partition(&writer.folder).await?;
-        if !listing.has_head {
-            return Err(RemoteError::retry("the head has disappeared"));
-        }
-        if let Some(corruption) = self
-            .reads
-            .reader()
-            .find_corruption_in(&writer.folder, &listing, &writer.head, Reading::NOTHING)
-            .await?
-        {
-            writer.partition.remote().upload.suspect(corruption.offset);
-        }
-        if self.context.node.expiry_time(self.context.delete_delay()) < writer.head.protected_until {
-            return Ok(Leftover::KeptObjects);
+        let lacks_own_objects = self.check_listing(writer, &listing).await?;
+        if self.is_protected(writer).await? {
+            return Ok(Leftover::Protected(writer.head.protected_until).into());
         }
 
         let (points, later_points) = self.points_for(writer, &listing).await?;
@@ -301,21 +341,72 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
             &points,
             later_points,
         );
-        let SweepOutcome { garbage, has_manifests, has_kept_more } =
-            self.find_garbage(&writer.folder, sweep).await?;
+        let outcome = self.find_garbage(&writer.folder, sweep).await?;
 
-        if !garbage.is_empty() || writer.head.has_manifests && !has_manifests {
-            writer.head.has_manifests &= has_manifests;
+        // This write fails if another leader has changed the head since it was read, and makes every write of a former
+        // leader fail that is still on its way. Either could reference an object that counts as garbage here.
+        if !outcome.garbage.is_empty() || writer.head.has_manifests && !outcome.has_manifests {
+            writer.head.has_manifests &= outcome.has_manifests;
             writer.commit().await?;
         }
 
-        if self.deletions.add(garbage) > 0 {
-            Ok(Leftover::Garbage)
-        } else if has_kept_more {
-            Ok(Leftover::KeptObjects)
+        let has_garbage = !outcome.garbage.is_empty();
+        assert!(
+            outcome
+                .garbage
+                .iter()
+                .all(|it| it.key().starts_with(&writer.folder) && it.key() != keys::head(&writer.folder)),
+            "a sweep of {} deletes its head, or an object of another folder",
+            writer.folder
+        );
+        let leftover = if self.deletions.add(outcome.garbage) > 0 {
+            Leftover::Garbage
+        } else if lacks_own_objects || outcome.is_listing_incomplete {
+            Leftover::Unlisted
+        } else if outcome.has_unread {
+            Leftover::Unreadable
+        } else if outcome.has_kept_more {
+            Leftover::PointObjects
         } else {
-            Ok(Leftover::Nothing)
+            Leftover::Nothing
+        };
+        Ok(Swept { leftover, has_garbage })
+    }
+
+    /// Checks that the head and its objects exist. Returns whether the listing lacks any of them all the same.
+    async fn check_listing(
+        &self,
+        writer: &HeadWriter<'_, E, P>,
+        listing: &FolderListing,
+    ) -> Result<bool, RemoteError> {
+        let reader = self.reads.reader();
+        if !listing.has_head {
+            if !reader.exists(&keys::head(&writer.folder)).await? {
+                return Err(RemoteError::retry("the head has disappeared"));
+            }
+            self.store.note_incomplete_listing(&writer.folder);
         }
+
+        let corruption =
+            reader.find_corruption_in(&writer.folder, listing, &writer.head, Reading::NOTHING).await?;
+        if let Some(corruption) = corruption {
+            writer.partition.remote().upload.suspect(corruption.offset);
+            return Ok(!listing.has_head);
+        }
+
+        let is_listed = |object: &Entry| listing.objects.contains(&object.name(keys::ObjectKind::Data));
+        Ok(!listing.has_head || !writer.head.objects.iter().all(is_listed))
+    }
+
+    /// Whether the objects that a truncation has dropped must still stay.
+    async fn is_protected(&self, writer: &mut HeadWriter<'_, E, P>) -> Result<bool, RemoteError> {
+        // A clock that was ahead at the truncation would keep them until its time.
+        let latest = self.context.end_of_delay(self.context.timestamp());
+        if remote::is_in_future(writer.head.protected_until, latest) {
+            writer.protect_former_objects();
+            writer.commit().await?;
+        }
+        Ok(self.context.expiry_time() < writer.head.protected_until)
     }
 
     /// What the points say about a folder that was just listed.
@@ -367,12 +458,34 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
     }
 }
 
+/// The result of a sweep.
+#[derive(Clone, Copy)]
+pub(super) struct Swept {
+    pub(super) leftover: Leftover,
+    /// Whether it has queued objects for deletion.
+    pub(super) has_garbage: bool,
+}
+
 /// What a sweep has left in its folder, besides the objects of a live log.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Leftover {
+pub(super) enum Leftover {
     Nothing,
-    /// Objects for recovery points, or for the deletion delay.
-    KeptObjects,
+    /// Objects that recovery points reference.
+    PointObjects,
+    /// The head of a topic that is no longer uploaded, which a restore may still use.
+    NeededHead,
+    /// All objects until this time, because the head was truncated.
+    Protected(TimestampMs),
+    /// The objects that an unreadable manifest or page may reference.
+    Unreadable,
+    /// Perhaps objects that the listing lacks.
+    Unlisted,
     /// Garbage that did not fit into the deletion queue.
     Garbage,
+}
+
+impl From<Leftover> for Swept {
+    fn from(leftover: Leftover) -> Self {
+        Self { leftover, has_garbage: false }
+    }
 }

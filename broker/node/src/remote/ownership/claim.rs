@@ -8,6 +8,7 @@ use controller::IMMUTABLE_POINTS_LEVEL;
 use env::{Env, ObjectVersion, PutCondition};
 use image::BackupKey;
 use remote::{Claim, DeletionMark, Owner, keys};
+use restore::Reader;
 
 use super::Ownership;
 use super::{Probing, Role};
@@ -90,6 +91,8 @@ impl<E: Env> Ownership<E> {
         self.set_role(Role::Reader(generation));
         let advice = if image.backup_value(BackupKey::RestoreIsSuperseded) == Some(true) {
             takeover_advice(generation)
+        } else if self.requests_takeover(&image) {
+            "let that one stop, and see `ottla backups status`".to_owned()
         } else {
             "set spec.restore.takeOver (ottla.restore.takeover) to true".to_owned()
         };
@@ -122,11 +125,16 @@ impl<E: Env> Ownership<E> {
             return Ok(true);
         }
 
-        if !points.is_empty() {
-            return Ok(false);
+        // The index may still have points that are deleted.
+        let reader = Reader::new(&*self.store);
+        for name in &points {
+            if reader.exists(&keys::point_complete(name)).await? || self.store.is_point_begun(name).await? {
+                return Ok(false);
+            }
         }
         for id in topics {
-            if self.store.get(&keys::deletion_mark(id), DeletionMark::decode).await?.is_none() {
+            let is_deleted = self.store.get(&keys::deletion_mark(id), DeletionMark::decode).await?.is_some();
+            if !is_deleted && reader.has_topic_objects(id).await? {
                 return Ok(false);
             }
         }

@@ -2,7 +2,7 @@
 //! each batch that this cluster still owns the bucket. A sweep finds again what a restart or a full queue drops.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use env::Env;
@@ -32,7 +32,15 @@ pub(crate) struct Deletions<E: Env> {
     /// How many more objects are being deleted.
     taken_count: AtomicUsize,
     added: Notify,
+    /// How many rounds have taken the queue.
+    begun_count: AtomicU64,
+    /// The last round that has deleted all that it took, and the failure of a later one.
+    outcome: Mutex<(DeletionRound, Option<RemoteError>)>,
 }
+
+/// One emptying of the queue. A later one compares greater, and retries what this one has failed to delete.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct DeletionRound(u64);
 
 impl<E: Env> Deletions<E> {
     pub(crate) fn new(ownership: &Arc<Ownership<E>>) -> Self {
@@ -43,6 +51,8 @@ impl<E: Env> Deletions<E> {
             garbage: Mutex::default(),
             taken_count: AtomicUsize::new(0),
             added: Notify::new(),
+            begun_count: AtomicU64::new(0),
+            outcome: Mutex::default(),
         }
     }
 
@@ -64,17 +74,43 @@ impl<E: Env> Deletions<E> {
         garbage.len()
     }
 
+    /// A round that takes all that is queued now, or follows the one that does.
+    pub(crate) fn next_round(&self) -> DeletionRound {
+        let _queue = self.garbage.lock();
+        self.added.notify_one();
+        DeletionRound(self.begun_count.load(Ordering::Relaxed) + 1)
+    }
+
+    /// Whether the objects of a round are deleted. The error is that of the last attempt.
+    pub(crate) fn has_deleted(&self, round: DeletionRound) -> Result<bool, RemoteError> {
+        match &*self.outcome.lock() {
+            (succeeded, _) if *succeeded >= round => Ok(true),
+            (_, Some(error)) => Err(error.clone()),
+            (_, None) => Ok(false),
+        }
+    }
+
     async fn delete_loop(self: Arc<Self>) {
         loop {
             self.added.notified().await;
             self.context.node.env.sleep(DELAY).await;
 
-            let mut garbage = std::mem::take(&mut *self.garbage.lock());
+            let (mut garbage, round) = {
+                let mut queue = self.garbage.lock();
+                (
+                    std::mem::take(&mut *queue),
+                    DeletionRound(self.begun_count.fetch_add(1, Ordering::Relaxed) + 1),
+                )
+            };
             self.taken_count.store(garbage.len(), Ordering::Relaxed);
             let deleted = self.delete_all(&mut garbage).await;
             self.taken_count.store(0, Ordering::Relaxed);
 
-            let Err(error) = deleted else { continue };
+            let Err(error) = deleted else {
+                *self.outcome.lock() = (round, None);
+                continue;
+            };
+            self.outcome.lock().1 = Some(error.clone());
             tracing::debug!(%error, "failed to delete unused objects; retrying");
             if self.ownership.owned_generation().is_some() {
                 self.add(garbage);

@@ -13,21 +13,37 @@ use restore::Reader;
 use super::Ownership;
 use crate::remote::{RemoteError, RemoteErrorKind};
 
-/// How often each broker of the owner looks for a query while its sender waits.
-const QUERY_READ_COUNT: u32 = 4;
-/// How often the sender looks for a reply. It counts reads and not time, so an outage of the store is not taken for silence.
+/// How often each broker of the owner looks for a query, in one interval of the bucket's checks. With 0.4.0 it is four times.
+const QUERY_READ_COUNT: u32 = 8;
+/// How often the sender looks for a reply in that time. It counts reads and not time, so an outage of the store is not taken
+/// for silence.
 const REPLY_READ_COUNT: u32 = 60;
+/// After this many of those reads, each broker of any release has had one chance to reply.
+const SHORT_REPLY_READ_COUNT: u32 = 18;
+
+/// How long the owner may take to reply.
+#[derive(Clone, Copy)]
+pub(crate) enum QueryPatience {
+    /// An administrator has asked for the takeover, and clients wait for it.
+    Short,
+    /// No administrator has, so a restart of the owner must not count as its end.
+    Long,
+}
 
 impl<E: Env> Ownership<E> {
-    /// Whether the owner replies within one interval of the bucket's checks.
-    pub(crate) async fn query_owner(&self) -> Result<bool, RemoteError> {
+    /// Whether the owner replies.
+    pub(crate) async fn query_owner(&self, patience: QueryPatience) -> Result<bool, RemoteError> {
         let reader = Reader::new(&*self.store);
         let read_reply = || reader.retrying(|| self.read_text(keys::OWNER_REPLY));
 
         let before = read_reply().await?;
         reader.retrying(|| self.write_random_text(keys::OWNER_QUERY)).await?;
 
-        for _ in 0..REPLY_READ_COUNT {
+        let read_count = match patience {
+            QueryPatience::Short => SHORT_REPLY_READ_COUNT,
+            QueryPatience::Long => REPLY_READ_COUNT,
+        };
+        for _ in 0..read_count {
             self.context.node.env.sleep(self.context.config.check_interval / REPLY_READ_COUNT).await;
             if read_reply().await? != before {
                 return Ok(true);

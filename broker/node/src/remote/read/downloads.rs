@@ -40,6 +40,21 @@ pub(super) struct Located {
     pub(super) entry: Entry,
     pub(super) footer: Arc<Footer>,
     pub(super) agreed_end: Offset,
+    /// The transactions that began in the bucket, and that the local log aborts. If a recovery has aborted one, the footer
+    /// lacks it until the leader has amended that, which in a drill never happens.
+    local_aborts: Vec<AbortedTransaction>,
+}
+
+impl Located {
+    /// The aborted transactions that may have records in a block.
+    fn aborted_in(&self, block: &Block) -> Vec<AbortedTransaction> {
+        let mut aborted = self.footer.aborted_in(block.offsets.clone());
+        for local in self.local_aborts.iter().filter(|it| it.overlaps(&block.offsets)) {
+            aborted.retain(|it| (it.producer_id, it.first_offset) != (local.producer_id, local.first_offset));
+            aborted.push(*local);
+        }
+        aborted
+    }
 }
 
 /// A block that is downloaded into the slot with this key and end.
@@ -135,7 +150,7 @@ impl<E: Env, P: RemoteOwner<E>> Reads<E, P> {
             );
             drop(table);
 
-            let aborted = located.footer.aborted_in(block.offsets.clone()).into();
+            let aborted = located.aborted_in(block).into();
             let download =
                 Download { key, end, entry: located.entry, block: block.clone(), aborted, spare_memory };
             downloads.push(download);
@@ -294,6 +309,11 @@ impl<E: Env, P: RemoteOwner<E>> Reads<E, P> {
             if offset >= stored.head.log_start {
                 return Ok(Readable { stored, end });
             }
+            if !self.ownership.follows_log_start(&stored.head) {
+                return Err(
+                    self.gap(partition, log.offsets.start..stored.head.log_start.min(log.local_start))
+                );
+            }
             if source == HeadSource::Bucket {
                 // The checkpoint of the log start offset is older than the head.
                 let start = stored.head.log_start.min(log.local_start).min(end);
@@ -329,10 +349,22 @@ impl<E: Env, P: RemoteOwner<E>> Reads<E, P> {
         source: HeadSource,
     ) -> Result<Located, RemoteError> {
         let folder = partition.folder();
+        // This comes before the head. A marker leaves the disk only after a head with amended footers was read.
+        let local_start = with_log(partition, |log| log.local_start_offset())?;
+        let mut local_aborts = Vec::new();
+        if offset < local_start {
+            let read = storage::aborted_across(partition, local_start).await;
+            local_aborts = read.map_err(|error| self.partitions.read_failed(partition, &error))?;
+        }
         let Readable { stored, end } = self.readable(partition, offset, source).await?;
 
         let entry =
             self.store.object_at(&folder, &stored.head, offset).await?.expect("the head has the offset");
-        Ok(Located { entry, footer: self.store.footer(&folder, &entry).await?, agreed_end: end })
+        Ok(Located {
+            entry,
+            footer: self.store.footer(&folder, &entry).await?,
+            agreed_end: end,
+            local_aborts,
+        })
     }
 }

@@ -207,7 +207,7 @@ impl<E: Env, P: RemoteOwner<E>> Reads<E, P> {
             return Err(RemoteError::retry("it is not available"));
         }
 
-        let Located { entry, footer, agreed_end } = self.locate(partition, offset).await?;
+        let Located { entry, footer, agreed_end, .. } = self.locate(partition, offset).await?;
         let block = &footer.blocks_from(offset)[0];
         let _memory = self.reserve_block(block.size_bytes()).await;
         let batches = self

@@ -4,7 +4,7 @@
 //! happens. Until then every reader builds the head from the point's manifest and from the later objects that continue it.
 //! The first write after a takeover stores that head, so all other code treats a restore like a lost disk.
 //!
-//! A restore to a time may end within an object or a transaction. Its head stops before those, and the leader downloads
+//! A restore to a time or to a cut may end within an object or a transaction. Its head stops before those, and the leader downloads
 //! the rest as a tail.
 
 use std::sync::Arc;
@@ -89,6 +89,7 @@ impl<E: Env, P: RemoteOwner<E>> Reads<E, P> {
             return stored;
         }
 
+        let live_start = live.map(|live| live.log_start);
         let head = match self.restored_head(partition, live).await {
             Ok(Some(head)) => head,
             Ok(None) => return stored,
@@ -96,8 +97,10 @@ impl<E: Env, P: RemoteOwner<E>> Reads<E, P> {
             Err(error) if error.kind == RemoteErrorKind::Missing && !image.is_restoring() => return stored,
             Err(error) => return Err(error),
         };
-        // Other brokers of the drill may have taken the bucket over, and have uploaded its own records since.
-        if is_replaced
+        // The log goes beyond this head if other brokers of the drill have taken the bucket over and uploaded its own records,
+        // or if 0.4.0 has restored it, which took more of the live head.
+        let may_have_more = is_replaced || live_start.is_some_and(|start| start <= head.log_start);
+        if may_have_more
             && !image.is_restoring()
             && head.end() < with_log(partition, |log| log.local_start_offset())?
         {
@@ -118,21 +121,23 @@ impl<E: Env, P: RemoteOwner<E>> Reads<E, P> {
     /// The head with which a restored partition begins. `None` if neither the points nor the `live` head have it.
     async fn restored_head(&self, partition: &P, live: Option<&Head>) -> Result<Option<Head>, RemoteError> {
         let Some(log) = self.restored_log(partition, live).await? else { return Ok(None) };
-        let mut head = if self.ends_at_time() { log.ending(self.reader()).await?.kept } else { log.head };
+        let mut head = if self.has_tail(&log) { log.ending(self.reader()).await?.kept } else { log.head };
         let Some(live) = live else { return Ok(Some(head)) };
 
         head.has_manifests |= live.has_manifests;
         head.protected_until = live.protected_until;
         // A takeover discards later records, so their objects stay for the deletion delay.
         if head.objects.last() != live.objects.last() {
-            head.protected_until = self.context.end_of_delay(self.context.node.env.wall_clock());
+            head.protected_until = self.context.end_of_delay(self.context.timestamp());
         }
         Ok(Some(head))
     }
 
-    /// Whether the restore of this cluster ends at a time.
-    pub(crate) fn ends_at_time(&self) -> bool {
-        self.context.metadata.image().backup_value::<i64>(BackupKey::RestoreUntil).is_some()
+    /// Whether the head of a restored log stops before its last records.
+    pub(crate) fn has_tail(&self, log: &RestoredLog) -> bool {
+        let ends_at_time =
+            self.context.metadata.image().backup_value::<i64>(BackupKey::RestoreUntil).is_some();
+        ends_at_time || log.end < log.head.end()
     }
 
     /// The records that the restore of this cluster gives a partition.

@@ -28,8 +28,8 @@ pub(crate) enum LogExtent {
 pub(crate) struct Recovery {
     /// Get the records that it lacks.
     pub(crate) adopted: Option<Adoption>,
-    /// End the transactions that began before this state.
-    pub(crate) end: EndState,
+    /// Abort the open transactions that began before this offset.
+    pub(crate) uploaded_end: Offset,
 }
 
 /// How a log gets the records of its head.
@@ -191,23 +191,21 @@ impl<E: Env, P: RemoteOwner<E>> Restores<E, P> {
         head: &Head,
         reconciled: Reconciled,
     ) -> Result<Recovery, RemoteError> {
-        let adopts = reconciled == Reconciled::LogMustAdopt;
-        let has_transactions = with_log(partition, |log| log.producers().first_unstable_offset().is_some())?;
-        let end = match head.objects.last() {
-            Some(last) if adopts || has_transactions => {
-                self.store.end_state(&partition.folder(), last).await?
-            }
-            _ => EndState::default(),
-        };
+        let uploaded_end = head.objects.last().map_or(Offset(0), |last| last.end);
+        if reconciled == Reconciled::HeadIsPrefix {
+            return Ok(Recovery { adopted: None, uploaded_end });
+        }
 
-        let adopted = if !adopts {
-            None
-        } else if self.is_tiered(partition) {
-            Some(Adoption::Continue(history(head, &EndState { offset: head.end(), ..end.clone() })))
+        let adoption = if self.is_tiered(partition) {
+            let state = match head.objects.last() {
+                Some(last) => self.store.end_state(&partition.folder(), last).await?,
+                None => EndState { offset: head.end(), ..EndState::default() },
+            };
+            Adoption::Continue(history(head, &state))
         } else {
-            Some(Adoption::Download(self.refill_start(partition, head).await?, Box::new(head.clone())))
+            Adoption::Download(self.refill_start(partition, head).await?, Box::new(head.clone()))
         };
-        Ok(Recovery { adopted, end })
+        Ok(Recovery { adopted: Some(adoption), uploaded_end })
     }
 }
 

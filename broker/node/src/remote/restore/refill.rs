@@ -45,13 +45,12 @@ enum RefillSource<'a> {
 }
 
 impl<E: Env, P: RemoteOwner<E>> Restores<E, P> {
-    /// What a restore to a time has after the partition's head; `None` for any other restore.
+    /// What the restore of this cluster has after the partition's head; `None` if the head has all of it.
     pub(crate) async fn origin_tail(&self, partition: &P) -> Result<Option<Tail>, RemoteError> {
-        if !self.reads.ends_at_time() {
-            return Ok(None);
-        }
+        // Without the live head, this has the records of the points, which decide where a tail ends.
+        let log = self.reads.restored_log(partition, None).await?;
+        let Some(log) = log.filter(|log| self.reads.has_tail(log)) else { return Ok(None) };
 
-        let Some(log) = self.reads.restored_log(partition, None).await? else { return Ok(None) };
         let ending = log.ending(self.reads.reader()).await?;
         Ok(Some(Tail { log, ending, rate: RefillRate::Download }))
     }

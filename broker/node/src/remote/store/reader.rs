@@ -6,17 +6,55 @@ use std::time::Duration;
 use bytes::Bytes;
 use env::{Env, Listing, ObjectVersion};
 use futures::future::BoxFuture;
-use model::Uuid;
-use remote::{Pins, RecoveryPoint, keys};
+use model::{TimestampMs, Uuid};
+use remote::{Pins, RecoveryPoint, is_point_name, keys};
 use restore::Reader;
 
 use super::Store;
 use crate::remote::RemoteError;
 
 impl<E: Env> Store<E> {
-    /// From the oldest, including unfinished ones.
+    /// From the oldest, including unfinished ones and those that are being deleted.
     pub(crate) async fn point_names(&self) -> Result<Vec<String>, RemoteError> {
-        Reader::without_retries(self).point_names().await
+        let reader = Reader::without_retries(self);
+        let mut names = reader.recorded_point_names().await?;
+        let mut listed = self.folders(keys::POINTS).await?;
+        listed.retain(|name| is_point_name(name));
+        listed.sort();
+        self.emptied_points.lock().retain(|name| listed.binary_search(name).is_ok());
+
+        // With versioning, MinIO and SeaweedFS list a folder for as long as it has old versions.
+        let newest = listed.last().max(names.last()).cloned();
+        for name in listed {
+            if names.contains(&name) || self.emptied_points.lock().contains(&name) {
+                continue;
+            }
+
+            if Reader::new(self).retrying(|| self.has_point_objects(&name)).await? {
+                names.insert(name);
+            } else if Some(&name) < newest.as_ref() {
+                // Only the newest point can still get its first object.
+                self.emptied_points.lock().insert(name);
+            }
+        }
+        Ok(names.into_iter().collect())
+    }
+
+    async fn has_point_objects(&self, name: &str) -> Result<bool, RemoteError> {
+        let reader = Reader::without_retries(self);
+        Ok(reader.exists(&keys::point_beginning(name)).await?
+            || reader.exists(&keys::point_complete(name)).await?
+            || !self.list(&keys::point(name), None).await?.objects.is_empty())
+    }
+
+    /// Whether a point without `complete` has its first object. Otherwise it has no manifests yet, or is being deleted.
+    pub(crate) async fn is_point_begun(&self, name: &str) -> Result<bool, RemoteError> {
+        Reader::new(self).exists(&keys::point_beginning(name)).await
+    }
+
+    /// Whether a listing has lacked an object since this broker has started.
+    pub(crate) fn has_incomplete_listings(&self) -> bool {
+        self.metrics.remote.unlisted_objects.get() > 0
     }
 
     /// `None` unless it is complete.
@@ -59,6 +97,23 @@ impl<E: Env> restore::Store for Store<E> {
         page: Option<&'a str>,
     ) -> BoxFuture<'a, Result<Listing, RemoteError>> {
         Box::pin(Store::list(self, folder, page))
+    }
+
+    fn now(&self) -> TimestampMs {
+        self.env.wall_clock()
+    }
+
+    fn note_incomplete_listing(&self, folder: &str) {
+        if !self.has_incomplete_listings() {
+            tracing::warn!(bucket = %self.bucket, folder,
+                "the store's listing lacks objects that exist, so unused objects may stay in the bucket for longer; if the \
+                 bucket has versioning, let a lifecycle rule remove old versions and delete markers");
+        }
+        self.metrics.remote.unlisted_objects.add(1);
+    }
+
+    fn is_emptied_point(&self, name: &str) -> bool {
+        self.emptied_points.lock().contains(name)
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'_, ()> {

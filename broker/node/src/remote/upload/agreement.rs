@@ -85,6 +85,7 @@ impl<E: Env, P: RemoteOwner<E>> Uploads<E, P> {
         let retained_from =
             head.entries().map(|entry| entry.retained_from).max().unwrap_or(TimestampMs::NONE);
         let is_owned = self.ownership.role() == Role::Owner(head.writer.generation);
+        let follows_start = self.ownership.follows_log_start(head);
         let has_erased_records =
             head.was_compacted || partition.remote().upload.progress.lock().has_erased_records;
 
@@ -98,8 +99,10 @@ impl<E: Env, P: RemoteOwner<E>> Uploads<E, P> {
             log.set_uploaded(Some(Uploaded { end, position, retained_from, replaces_segments }));
 
             // The checkpoint of the log start offset may be older than the head.
-            let limit = if is_owned { log.high_watermark() } else { log.local_start_offset() };
-            let _ = log.delete_records(Some(head.log_start.min(end).min(limit)));
+            if follows_start {
+                let limit = if is_owned { log.high_watermark() } else { log.local_start_offset() };
+                let _ = log.delete_records(Some(head.log_start.min(end).min(limit)));
+            }
             Ok(())
         })?
     }

@@ -34,6 +34,8 @@ pub(crate) struct HeadWriter<'a, E: Env, P> {
     /// The objects that the changes have taken out of the head.
     pub(super) dropped: Vec<ObjectName>,
     pub(crate) is_in_bucket: bool,
+    /// Whether the head is no longer that of the previous owner, but an earlier one.
+    pub(super) is_rebuilt: bool,
     _exclusive: MutexGuard<'a, ()>,
 }
 
@@ -63,8 +65,18 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
         };
 
         let dropped = Vec::new();
-        let this =
-            Self { uploads, partition, folder, writer, head, version, dropped, is_in_bucket, _exclusive };
+        let this = Self {
+            uploads,
+            partition,
+            folder,
+            writer,
+            head,
+            version,
+            dropped,
+            is_in_bucket,
+            is_rebuilt: false,
+            _exclusive,
+        };
         this.refuse_later_writer().await?;
         Ok(this)
     }
@@ -111,9 +123,15 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
         if let Some(entry) = shortened {
             self.head.push(entry, &epochs);
         }
-        self.head.protected_until =
-            self.uploads.context.end_of_delay(self.uploads.context.node.env.wall_clock());
+        self.protect_former_objects();
         Ok(())
+    }
+
+    /// Keeps the objects that the head no longer references for the deletion delay. The new value also tells a restore that
+    /// this head may not continue an earlier manifest.
+    pub(crate) fn protect_former_objects(&mut self) {
+        let context = &self.uploads.context;
+        self.head.protected_until = context.end_of_delay(context.timestamp());
     }
 
     /// If `offset` is within an object, writes a new one with the batches before it.
@@ -219,6 +237,9 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
         }
 
         self.check_leadership()?;
+        if self.is_takeover() {
+            Box::pin(self.save_former_head()).await?;
+        }
         self.head.writer = self.writer;
         self.head.random = uploads.context.node.env.random_u64();
         self.head.has_manifests |= point.is_some();

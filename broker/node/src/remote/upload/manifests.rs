@@ -81,6 +81,20 @@ impl<E: Env, P: RemoteOwner<E>> Uploads<E, P> {
         progress.head.filter(|_| is_current)
     }
 
+    /// Why a leader's head may still have records that its log has deleted.
+    pub(crate) fn deleted_records_cause(&self, partition: &P, log: &Log<E>) -> Option<&'static str> {
+        let head = partition.remote().upload.head()?;
+        if self.time_to_recopy(log, head.size_bytes, head.oldest).is_some() {
+            return Some(
+                "records that compaction has removed stay until the copy is replaced; delete the points again after \
+                 max.compaction.lag.ms",
+            );
+        }
+
+        let shares_object = head.oldest.is_some_and(|oldest| oldest.start < head.log_start);
+        shares_object.then_some("deleted records stay until the others in their object are deleted too")
+    }
+
     /// Handles one poll of a point. `None` until the head is saved.
     pub(crate) fn save_head(
         &self,

@@ -92,8 +92,13 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             return Ok(UploadOutcome::Done);
         }
 
+        let mut state = self.state_at_end().await?;
+        if kind == UploadKind::Append {
+            Box::pin(self.amend_footers(&mut state)).await?;
+        }
+
         let start = self.merged_start(&plan, shape, new_bytes).unwrap_or(self.head.end());
-        self.send_objects(&plan, shape, start).await
+        self.send_objects(&plan, shape, start, state).await
     }
 
     fn plan_upload(&self, kind: UploadKind) -> Result<UploadPlan, RemoteError> {
@@ -149,17 +154,17 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         merge_start(&self.head.objects, new_bytes, policy, small_bytes, is_replaceable)
     }
 
-    /// Builds and sends the objects from `start` on, and adds them to the head.
+    /// Builds and sends the objects from `start` on, and adds them to the head. `state` is that at the head's end.
     async fn send_objects(
         &mut self,
         plan: &UploadPlan,
         shape: &LogShape,
         mut start: Offset,
+        mut state: EndState,
     ) -> Result<UploadOutcome, RemoteError> {
         let uploads = self.uploads;
         let full_bytes = uploads.context.config.object_bytes();
         let mut waiting_bytes = self.local_bytes(start..plan.end).await?;
-        let mut state = self.state_at_end().await?;
 
         let mut sending = Vec::new();
         let mut outcome = UploadOutcome::Done;

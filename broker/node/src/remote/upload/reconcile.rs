@@ -45,7 +45,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         log: &LogShape,
         serving: Serving,
     ) -> Result<Reconciled, RemoteError> {
-        let divergence = log.divergence(&self.head);
+        let mut divergence = log.divergence(&self.head);
         if let Some(offset) = divergence {
             match self.resolve(log, offset, serving).await? {
                 Resolution::Adopt => return Ok(Reconciled::LogMustAdopt),
@@ -54,6 +54,10 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
                     return Err(self.store_conflict(&format!("differs from offset {offset} on")).await);
                 }
             }
+        }
+
+        if Box::pin(self.rebuild(log)).await? {
+            divergence = log.divergence(&self.head);
         }
 
         let truncation = match self.uploads.agreed_end(self.partition, &self.head, log).await? {

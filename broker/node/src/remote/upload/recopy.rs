@@ -40,7 +40,8 @@ pub(super) struct Recopy {
     head: Head,
     /// That of the log.
     generation: u64,
-    /// Each removed record has its successor before this offset.
+    /// Each removed record has its successor before this offset, with the marker of the successor's transaction. A restore
+    /// would abort that otherwise, and have neither value.
     end_min: Offset,
 }
 
@@ -179,7 +180,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         Some(Box::new(Recopy {
             head: Head::empty(&self.head.topic, self.writer, log.log_start_offset()),
             generation: shape.generation,
-            end_min: log.last_stable_offset().max(log.cleaned_end()).max(epoch_start),
+            end_min: log.high_watermark().max(log.cleaned_end()).max(epoch_start),
         }))
     }
 

@@ -2,8 +2,6 @@
 
 use client::{MirrorChange, MirrorMark};
 use model::{ProducerEpoch, ProducerId};
-use wire::WriteTxnMarkersRequest;
-use wire::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 
 use super::*;
 
@@ -51,30 +49,9 @@ fn a_new_replica_copies_nothing_uploaded_and_knows_the_producers() {
 }
 
 #[test]
-fn an_empty_disk_waits_for_the_bucket_and_gets_its_records_and_outcomes() {
+fn an_empty_disk_waits_for_the_bucket_and_gets_its_records() {
     with_cluster(async |cluster| {
-        cluster.write(0..20).await;
-        for id in 20..23 {
-            let mut batch = for_producer(id).transactional(true);
-            let mut request = crate::produce();
-            batch.push(cluster.env.wall_clock(), None, Some(format!("{id:0100}").as_bytes()), &[]);
-            request.transactional_id = Some(id.to_string());
-            request.topic_data[0].partition_data[0].records = Some(wire::Records::Bytes(batch.build()));
-            assert_eq!(
-                cluster.request(&request, 9).await.responses[0].partition_responses[0].base_offset,
-                id
-            );
-        }
-
-        // The third stays open, so that these markers are not uploaded.
-        for (producer_id, transaction_result) in [(20, false), (21, true)] {
-            let topics = vec![WritableTxnMarkerTopic { name: TOPIC.into(), partition_indexes: vec![0] }];
-            let markers =
-                vec![WritableTxnMarker { producer_id, transaction_result, topics, ..Default::default() }];
-            cluster.request(&WriteTxnMarkersRequest { markers }, 1).await;
-        }
-
-        cluster.until(async || cluster.offset(OffsetSpec::LatestTiered).await == Some(21)).await;
+        cluster.write_remote(0..20).await;
         cluster.host(1).kill();
         cluster.host(1).lose_dirs(DIR.as_ref(), |name| name.starts_with(TOPIC));
         cluster.bucket.set_mode(DOWN);
@@ -83,8 +60,8 @@ fn an_empty_disk_waits_for_the_bucket_and_gets_its_records_and_outcomes() {
         assert_eq!(cluster.fetch(0).await.0, ErrorCode::NotLeaderOrFollower);
 
         cluster.bucket.set_mode(BucketMode::Healthy);
-        cluster.write_remote(24..25).await;
-        assert_eq!(cluster.read().await, Vec::from_iter((0..20).chain([21, 24])));
+        cluster.write_remote(20..21).await;
+        assert_eq!(cluster.read().await, Vec::from_iter(0..21));
     });
 }
 

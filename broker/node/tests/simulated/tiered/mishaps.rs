@@ -7,11 +7,12 @@ use super::lost_segments::{Lost, Moment};
 use super::*;
 
 /// Longer than the deletion delay, a verification and a sweep together.
-const UNTIL_SWEPT: Duration = Duration::from_secs(80);
-const TIERED: [(&str, &str); 2] = [("remote.storage.enable", "true"), ("local.retention.bytes", "0")];
+pub(super) const UNTIL_SWEPT: Duration = Duration::from_secs(80);
+pub(super) const TIERED: [(&str, &str); 2] =
+    [("remote.storage.enable", "true"), ("local.retention.bytes", "0")];
 
 impl Cluster {
-    async fn mistype_retention(&self) {
+    pub(super) async fn mistype_retention(&self) {
         let end = self.offset(OffsetSpec::Latest).await;
         self.configure(&[("retention.ms", "1")]).await;
         self.until(async || self.offset(OffsetSpec::Earliest).await == end).await;

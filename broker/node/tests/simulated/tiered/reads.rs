@@ -203,10 +203,10 @@ fn partitions_that_exceed_the_memory_take_turns_and_idle_ones_cost_no_request() 
             }
         }
 
-        // One sweep each, and the brokers' own checks. Both also look for a query to the owner twice a second.
+        // One sweep each, and the brokers' own checks. Both also look for a query to the owner four times a second.
         let before = cluster.bucket.request_count();
         cluster.world.sleep(19 * SECOND).await;
-        assert!(cluster.bucket.request_count() - before < 2 * 61 + 40 + 2 * 2 * 19);
+        assert!(cluster.bucket.request_count() - before < 2 * 61 + 60 + 2 * 4 * 19);
     });
 }
 

@@ -127,7 +127,7 @@ fn a_drill_of_a_tiered_topic_gets_replicas_and_takes_over_while_the_original_wri
             (vec![0, 1, 2], Some(3))
         );
 
-        second.remote.restore.as_mut().unwrap().takes_over = true;
+        second.remote.takeover_generation = 2;
         second.restart().await;
         second.write(3..4).await;
         second.back_up("true").await;

@@ -14,7 +14,7 @@ pub(super) fn newest() -> TopicRestore {
     TopicRestore { topic: TOPIC.into(), source: TOPIC.into(), ..Default::default() }
 }
 
-fn until(time: TimestampMs) -> TopicRestore {
+pub(super) fn until(time: TimestampMs) -> TopicRestore {
     TopicRestore { until: Some(time.utc_text()), ..newest() }
 }
 
@@ -60,7 +60,7 @@ impl Cluster {
         }
     }
 
-    async fn restore_topic(&self, restore: &TopicRestore) -> DescribedTopicRestore {
+    pub(super) async fn restore_topic(&self, restore: &TopicRestore) -> DescribedTopicRestore {
         self.begin_topic(restore).await;
         self.await_topic().await
     }
@@ -80,7 +80,7 @@ impl Cluster {
         time
     }
 
-    async fn write_points_only_on_request(&self) {
+    pub(super) async fn write_points_only_on_request(&self) {
         self.set_default("ottla.remote.upload.interval.ms", "3600000").await;
         self.requested_point().await;
     }

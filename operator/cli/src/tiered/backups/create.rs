@@ -68,13 +68,17 @@ pub(super) async fn run(env: Machine, args: Create) -> CommandResult {
             "timeMs": point.time.0,
             "pins": args.pin.as_slice(),
             "lackingPartitions": backup.lacking_partition_count,
+            "consistent": backup.inconsistency.is_none(),
+            "inconsistency": backup.inconsistency,
         }),
         name: point.name,
     };
     let columns = &["POINT", "STATE", "TIME", "PINS"];
     output::print(&View { kind: "RecoveryPoint", columns, wide_columns: &[], rows: vec![row] }, args.output)?;
 
-    for warning in backup.problem.map(|problem| problem.message).into_iter().chain(backup.warning) {
+    let inconsistency = admin::backup::inconsistency_line(&backup);
+    let problem = backup.problem.map(|problem| problem.message);
+    for warning in [problem, backup.warning, inconsistency].into_iter().flatten() {
         note(&format!("warning: {warning}"));
     }
     Ok(if state == "Complete" { 0 } else { DIFFERENT })

@@ -19,6 +19,9 @@ use crate::output::{self, OutputArgs, Row, View, counted};
 use crate::time::{format_time, parse_duration, read_option};
 
 const COMMAND: &str = "ottla backups delete";
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// An erasure that takes less time reports only its end.
+const QUIET_WAIT: Duration = Duration::from_secs(10);
 
 /// Delete recovery points, and with them the records that only they still have. Without --execute it only lists them.
 #[derive(Debug, Args)]
@@ -26,6 +29,7 @@ const COMMAND: &str = "ottla backups delete";
 
 Examples:
   ottla backups delete --before now
+  ottla backups delete --before now --execute --wait
   ottla backups delete 20270131T120000Z-0123456789ab --execute")]
 pub struct Delete {
     #[command(flatten)]
@@ -41,7 +45,10 @@ pub struct Delete {
     /// Delete them. This cannot be undone
     #[arg(long)]
     execute: bool,
-    /// How long to wait for a new point
+    /// Wait until the brokers have deleted the objects, and name the deleted records that remain
+    #[arg(long, requires = "execute")]
+    wait: bool,
+    /// How long to wait for a new point, and with --wait for the objects
     #[arg(long, default_value = "10m", value_parser = parse_duration, value_name = "DURATION")]
     timeout: Duration,
 }
@@ -65,6 +72,10 @@ pub(super) async fn run(env: Machine, args: Delete) -> CommandResult {
     };
 
     let mut names = client.deletable_recovery_points(&selection).await.map_err(failure)?;
+    let mut earlier_erasure = None;
+    if args.wait {
+        earlier_erasure = backup_state(&client).await?.erasure.map(|erasure| erasure.time);
+    }
     if args.execute {
         if let Some(cutoff) = cutoff {
             require_point_after(&client, cutoff, args.timeout).await?;
@@ -83,14 +94,53 @@ pub(super) async fn run(env: Machine, args: Delete) -> CommandResult {
     output::print(&view, args.output)?;
 
     let count = counted(names.len(), "recovery point");
-    if args.execute {
-        note(&format!(
-            "deleted {count}; the brokers now delete the objects that no other point and no log needs"
-        ));
-    } else {
+    if !args.execute {
         note(&format!("nothing was deleted; add --execute to delete {count}"));
+        return Ok(0);
+    }
+
+    note(&format!(
+        "deleted {count}; the brokers now delete the objects that no other point and no log needs"
+    ));
+    if args.wait {
+        await_erasure(&client, earlier_erasure, args.timeout).await?;
+    } else {
+        note("'ottla backups status' shows when they have finished, and what remains");
     }
     Ok(0)
+}
+
+/// Waits for the end of an erasure other than the one at the time `earlier`, which a broker may still report at first.
+async fn await_erasure(
+    client: &Client<Machine>,
+    earlier: Option<TimestampMs>,
+    timeout: Duration,
+) -> Result<(), CommandError> {
+    let env = client.env();
+    let started = env.now();
+    let mut shown = Vec::new();
+
+    loop {
+        let erasure = backup_state(client).await?.erasure;
+        let lines = erasure.as_ref().map(admin::backup::erasure_lines).unwrap_or_default();
+        if erasure.is_some_and(|erasure| !erasure.is_running && Some(erasure.time) != earlier) {
+            lines.iter().for_each(|line| note(line));
+            return Ok(());
+        }
+
+        let waited = env.now().saturating_since(started);
+        if (waited >= QUIET_WAIT || waited >= timeout) && lines != shown {
+            lines.iter().for_each(|line| note(line));
+            shown = lines;
+        }
+        if waited >= timeout {
+            let message = format!(
+                "the erasure has not ended within {timeout:?}; the brokers continue it, if they run 0.5.0 or later"
+            );
+            return Err(CommandError::timeout(message, "ottla backups status"));
+        }
+        env.sleep(POLL_INTERVAL).await;
+    }
 }
 
 /// The point with exactly this time or pin. Unlike a restore, a deletion never takes an earlier one instead.
@@ -137,7 +187,10 @@ async fn require_point_after(
         return Ok(());
     }
 
-    if backup.point.as_ref().is_none_or(|point| point.time < cutoff) {
+    // A point from a clock that was ahead is older than it says.
+    let now = client.env().wall_clock();
+    if backup.point.as_ref().is_none_or(|point| point.time < cutoff || remote::is_in_future(point.time, now))
+    {
         let early_ms = (cutoff.0 - client.env().wall_clock().0).max(0);
         client.env().sleep(Duration::from_millis(early_ms.unsigned_abs())).await;
         (_, backup) = write_point(client, timeout).await?;

@@ -33,6 +33,10 @@ pub(super) async fn run(Describe { args }: Describe) -> CommandResult {
     }
     topics.sort_by(|one, other| one.name.cmp(&other.name));
     note(&format!("recovery point {}, of {}", point.name, format_time(point.time)));
+    let cut = points::cut(source, &point.name).await?;
+    if let Some(reason) = &cut.inconsistency {
+        note(&format!("warning: it is not consistent: {}", reason.escape_debug()));
+    }
     for (partition, lack) in points::lacks(&point, &topics) {
         note(&format!("warning: partition {partition}: {lack}"));
     }
@@ -45,6 +49,9 @@ pub(super) async fn run(Describe { args }: Describe) -> CommandResult {
 
     let starts =
         |topic: &PointTopic| Vec::from_iter(topic.partitions.iter().map(|it| Some(it.saved()?.start.0)));
+    let ends = |topic: &PointTopic| {
+        Vec::from_iter((0..).zip(&topic.partitions).map(|(index, it)| cut.end((topic.id, index), it).0))
+    };
     let lacking = |topic: &PointTopic| {
         Vec::from_iter((0..topic.partitions.len()).filter(|index| topic.partitions[*index].is_lacking()))
     };
@@ -56,7 +63,7 @@ pub(super) async fn run(Describe { args }: Describe) -> CommandResult {
             it.replication_factor.to_string(),
             it.is_tiered.to_string(),
             it.id.to_string(),
-            join(it.partitions.iter().map(|partition| partition.end.0)),
+            join(ends(it)),
             join(starts(it).into_iter().map(join)),
         ],
         json: json!({
@@ -68,7 +75,8 @@ pub(super) async fn run(Describe { args }: Describe) -> CommandResult {
             "tiered": it.is_tiered,
             "startOffsets": starts(it),
             "lackingPartitions": lacking(it),
-            "endOffsets": it.partitions.iter().map(|partition| partition.end.0).collect::<Vec<_>>(),
+            "endOffsets": ends(it),
+            "consistent": cut.inconsistency.is_none(),
         }),
     };
     let columns = &["TOPIC", "PARTITIONS", "REPLICAS", "TIERED", "TOPIC-ID"];

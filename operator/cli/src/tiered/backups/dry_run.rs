@@ -101,6 +101,7 @@ async fn plan(
 
     let point = plan.point();
     let mut warnings = plan.cluster_warnings();
+    warnings.extend(plan.point_warning());
     warnings.extend(
         plan.timeline
             .lacking_names(selection.excluded)
@@ -167,6 +168,10 @@ impl restore::Store for Source {
                 RemoteError::from_request(format_args!("list {folder} in {}", self.0), &error)
             })
         })
+    }
+
+    fn now(&self) -> TimestampMs {
+        TimestampMs(jiff::Timestamp::now().as_millisecond())
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'_, ()> {

@@ -89,7 +89,7 @@ pub(super) async fn run(env: Machine, args: List) -> CommandResult {
     let view = View {
         kind: "RecoveryPoint",
         columns: if topic.is_some() { COLUMNS_WITH_TOPIC } else { COLUMNS },
-        wide_columns: &["GENERATION", "CLUSTER-ID", "IMMUTABLE"],
+        wide_columns: &["GENERATION", "CLUSTER-ID", "IMMUTABLE", "CONSISTENT"],
         rows: listing.points.iter().map(|point| row(point, topic, now)).collect(),
     };
     output::print(&view, args.output)?;
@@ -97,6 +97,7 @@ pub(super) async fn run(env: Machine, args: List) -> CommandResult {
     if let Some(topic) = topic {
         note_recreations(topic, &listing.points);
     }
+    note_limits(&listing.points);
     listing.corruption.iter().for_each(|corruption| note(corruption));
     Ok(if listing.corruption.is_empty() { 0 } else { DIFFERENT })
 }
@@ -177,9 +178,12 @@ async fn read_point(
     topic: Option<&str>,
 ) -> Result<Option<Result<ShownPoint, Corruption>>, CommandError> {
     let Some((_, stored)) = points::read(source, name).await? else { return Ok(None) };
-    let (Ok(point), Some(topic)) = (&stored, topic) else {
-        return Ok(Some(stored.map(ShownPoint::from_stored)));
+    let point = match &stored {
+        Ok(point) => point,
+        Err(corruption) => return Ok(Some(Err(corruption.clone()))),
     };
+    let shown = ShownPoint::from_stored(point.clone(), points::cut(source, name).await?.inconsistency);
+    let Some(topic) = topic else { return Ok(Some(Ok(shown))) };
 
     let mut corruption = Vec::new();
     let topics = points::items::<PointTopic>(source, point, &mut corruption).await?;
@@ -192,11 +196,23 @@ async fn read_point(
         return Ok(None);
     };
     let record_count = topic.partitions.iter().map(|it| Some(it.end.0 - it.saved()?.start.0)).sum();
-    Ok(Some(Ok(ShownPoint {
-        topic_id: Some(topic.id),
-        record_count,
-        ..ShownPoint::from_stored(point.clone())
-    })))
+    Ok(Some(Ok(ShownPoint { topic_id: Some(topic.id), record_count, ..shown })))
+}
+
+/// Says what the table does not show: which points are not consistent, and where a clock was wrong.
+fn note_limits(points: &[ShownPoint]) {
+    let summaries =
+        Vec::from_iter(points.iter().filter_map(|point| Some((&point.name, point.summary.as_ref()?))));
+
+    let inconsistent_count = summaries.iter().filter(|(_, summary)| summary.inconsistency.is_some()).count();
+    if inconsistent_count > 0 {
+        let count = output::counted(inconsistent_count, "point");
+        note(&format!("not consistent: {count}; -o wide shows which, and -o json why"));
+    }
+
+    if let Some([_, (name, _)]) = summaries.windows(2).find(|pair| pair[0].1.time > pair[1].1.time) {
+        note(&format!("a broker's clock was wrong: point {name} has an earlier time than the one before it"));
+    }
 }
 
 fn note_recreations(topic: &str, points: &[ShownPoint]) {
@@ -239,6 +255,8 @@ fn row(point: &ShownPoint, topic: Option<&str>, now: TimestampMs) -> Row {
         "clusterId": cluster_id,
         "pins": point.pins,
         "immutable": summary.map(|it| it.is_immutable),
+        "consistent": summary.map(|it| it.inconsistency.is_none()),
+        "inconsistency": summary.and_then(|it| it.inconsistency.as_ref()),
         "finishedMs": details.map(|it| it.finished.0),
         "lackingPartitions": summary.map(|it| it.lacking_partition_count),
         "excludedTopics": details.map(|it| &it.excluded_topics),
@@ -265,12 +283,13 @@ fn row(point: &ShownPoint, topic: Option<&str>, now: TimestampMs) -> Row {
         join(summary.map(|it| it.generation)),
         join(cluster_id.map(|id| id.escape_debug())),
         join(summary.map(|it| it.is_immutable)),
+        join(summary.map(|it| it.inconsistency.is_none())),
     ]);
     Row { name: point.name.clone(), cells, json }
 }
 
 impl ShownPoint {
-    fn from_stored(point: RecoveryPoint) -> Self {
+    fn from_stored(point: RecoveryPoint, inconsistency: Option<String>) -> Self {
         let summary = PointSummary {
             time: point.time,
             generation: point.generation,
@@ -279,6 +298,7 @@ impl ShownPoint {
             group_count: point.group_count,
             lacking_partition_count: point.details.as_ref().map_or(0, PointDetails::lacking_count) as u32,
             is_immutable: point.is_immutable(),
+            inconsistency,
         };
         Self { name: point.name.clone(), summary: Some(summary), stored: Some(point), ..Self::default() }
     }

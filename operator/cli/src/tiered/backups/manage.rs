@@ -45,7 +45,8 @@ pub struct Unpin {
 /// Let retention delete restored records. A restore holds the retention of each topic that would lose records at once.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "A hold also ends when the topic's retention is raised enough to keep the restored records.
+    after_help = "A hold also ends when the topic's retention is raised enough to keep the restored records, or after
+the cluster's spec.remoteStorage.retentionHoldSeconds.
 
 Examples:
   ottla backups release clicks

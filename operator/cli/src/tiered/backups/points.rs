@@ -1,7 +1,10 @@
 //! Reads the recovery points of a bucket, while a cluster may add and delete them.
 
 use clap::Args;
-use remote::{Pins, PointChoice, PointContent, PointItem, PointTopic, RecoveryPoint, is_point_name, keys};
+use remote::{
+    Pins, PointChoice, PointContent, PointCut, PointItem, PointTopic, RecoveryPoint, RemoteError, keys,
+};
+use restore::Reader;
 
 use super::naming::parse_choice;
 use crate::failure::CommandError;
@@ -24,12 +27,18 @@ pub(super) struct PointArgs {
 /// A complete point's name and description.
 pub(super) type Stored = (String, Result<RecoveryPoint, Corruption>);
 
-/// The oldest first, including unfinished ones.
+/// The oldest first, including unfinished ones and some that are gone.
 pub(super) async fn names(source: &Source) -> Result<Vec<String>, CommandError> {
-    let mut names = source.list(keys::POINTS).await?.folders;
-    names.retain(|name| is_point_name(name));
-    names.sort_unstable();
-    Ok(names)
+    Reader::without_retries(source).point_names().await.map_err(failed)
+}
+
+/// Whether a complete point is consistent, and where an exact restore of it ends.
+pub(super) async fn cut(source: &Source, name: &str) -> Result<PointCut, CommandError> {
+    Reader::without_retries(source).cut(name).await.map_err(failed)
+}
+
+fn failed(error: RemoteError) -> CommandError {
+    CommandError::new(error.message, "ottla remote verify --help")
 }
 
 /// `None` if the point is unfinished or being deleted.
@@ -62,12 +71,14 @@ pub(super) async fn choose(source: &Source, choice: &PointChoice) -> Result<Stor
 
     // A new point may replace all those of the first listing.
     for _ in 0..2 {
-        for name in names(source).await?.iter().rev().filter(|name| choice.allows(name)) {
-            if let Some(stored) = read(source, name).await?
-                && !stored.1.as_ref().is_ok_and(|point| choice.is_too_early_for(point))
-            {
-                return Ok(stored);
-            }
+        let stored = match Reader::without_retries(source).find(choice).await.map_err(failed)? {
+            Some((name, Ok(point))) => Some((name, Ok(point))),
+            // The commands report damage with its key.
+            Some((name, Err(_))) => read(source, &name).await?,
+            None => None,
+        };
+        if let Some(stored) = stored {
+            return Ok(stored);
         }
     }
     Err(not_found(source, choice))

@@ -11,7 +11,7 @@ use crate::failure::{CommandResult, DIFFERENT, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::tiered::status::broker_problem;
 
-/// Show a cluster's newest recovery point, and the progress of its restores. Exits with 3 unless the state is Ready or Drill, and no topic's restore is stalled.
+/// Show a cluster's newest recovery point, the progress of its restores, and its retention holds. Exits with 3 unless the state is Ready or Drill, and no topic's restore is stalled.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla backups status
@@ -38,8 +38,9 @@ pub(super) async fn run(env: Machine, args: Status) -> CommandResult {
     json["state"] = json!(state);
     json["message"] = json!(message);
     let topic_lines = recovery.as_ref().map(backup::topic_restore_lines).unwrap_or_default();
-    let Recovery { backup, restore, topic_restores, .. } = recovery.unwrap_or_default();
+    let Recovery { backup, restore, topic_restores, retention_holds, .. } = recovery.unwrap_or_default();
     let warning = restore.as_ref().and_then(|restore| restore.warning.clone());
+    let inconsistency = backup::inconsistency_line(&backup);
     let cells = vec![
         state.clone(),
         join(backup.point.as_ref().map(|point| &point.name)),
@@ -53,7 +54,9 @@ pub(super) async fn run(env: Machine, args: Status) -> CommandResult {
     output::print(&View { kind: "BackupStatus", columns, wide_columns: &[], rows }, args.output)?;
     note(&message);
     topic_lines.iter().for_each(|line| note(line));
-    for warning in warning.into_iter().chain(backup.warning) {
+    retention_holds.iter().for_each(|hold| note(&backup::retention_hold_line(hold)));
+    backup.erasure.iter().flat_map(backup::erasure_lines).for_each(|line| note(&line));
+    for warning in [warning, backup.warning, inconsistency].into_iter().flatten() {
         note(&format!("warning: {warning}"));
     }
 

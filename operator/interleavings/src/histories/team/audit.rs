@@ -184,7 +184,7 @@ impl Team {
 
     fn audit_bucket(&self) {
         let in_bucket = || {
-            self.harness.store(BUCKET_URL).bucket.with_objects(|objects| {
+            self.harness.store(BUCKET_URL).with_objects(|objects| {
                 let records = objects
                     .iter()
                     .flat_map(|(key, bytes)| RecordId::all_in(bytes).map(|id| (id, key.clone())));

@@ -39,7 +39,7 @@ impl Team {
     }
 
     pub(super) fn shorten_listings(&mut self, omission: Omission, duration: Millis) -> Option<()> {
-        self.begin_fault(duration, |harness| harness.store(BUCKET_URL).shorten_listings(None))?;
+        self.begin_fault(duration, |harness| harness.store(BUCKET_URL).list_everything())?;
 
         self.say(format!(
             "# For {} s, the store's listings of {}* leave out {}% of the names.",
@@ -48,13 +48,13 @@ impl Team {
             omission.percent
         ));
         self.ledger().note(Circumstance::ShortListings);
-        self.harness.store(BUCKET_URL).shorten_listings(Some(omission));
+        self.harness.store(BUCKET_URL).omit_from_listings(move |folder, name| omission.omits(folder, name));
         self.count("short listings");
         Some(())
     }
 
     pub(super) fn keep_empty_folders(&self) -> Option<()> {
-        if !self.harness.store(BUCKET_URL).keep_empty_folders() {
+        if !self.harness.store(BUCKET_URL).keep_emptied_folders() {
             return None;
         }
         self.say("# Turn on versioning in a store that then keeps listing emptied folders, such as MinIO.");

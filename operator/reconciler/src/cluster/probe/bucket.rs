@@ -49,6 +49,7 @@ fn newest_point(backup: BackupState) -> Option<BackupStatus> {
         lacking_partitions: unless_zero(backup.lacking_partition_count),
         verified_point_time: backup.verified_point.as_ref().and_then(time),
         verified_point: backup.verified_point.map(|verified| verified.name),
+        inconsistency: backup.inconsistency,
         warning: backup.warning,
     })
 }

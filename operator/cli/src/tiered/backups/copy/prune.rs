@@ -8,9 +8,10 @@ use std::collections::BTreeSet;
 use futures::{StreamExt, TryStreamExt};
 use model::{LeaderEpoch, TimestampMs, Uuid};
 use remote::{
-    FolderListing, FolderSweep, Garbage, Head, KeptPoints, LaterPoints, Page, PartitionId, Pins, PointTopic,
-    Writer, keys, point_name,
+    FolderListing, FolderSweep, Garbage, Head, KeptPoints, LaterPoints, Page, PartitionId, Pins, PointChoice,
+    PointTopic, Writer, keys,
 };
+use restore::Reader;
 
 use super::target::Target;
 use super::transfer::corruption_in_copy;
@@ -36,23 +37,43 @@ pub(super) async fn delete_points(
 ) -> Result<Vec<String>, CommandError> {
     let pins = read_pins(target).await?;
     let Some(newest) = points::newest_name(&target.bucket).await? else { return Ok(Vec::new()) };
-    let first_kept = newest.min(point_name(cutoff, None, 0));
-
     let mut names = points::names(&target.bucket).await?;
-    names.retain(|name| *name < first_kept && !pins.keeps(name) && !selected.contains(name));
+    let old_count = count_old(target, &names, cutoff).await?;
+    names.truncate(old_count);
+    names.retain(|name| *name < newest && !pins.keeps(name) && !selected.contains(name));
 
+    let mut deleted = Vec::new();
     for name in &names {
+        let folder = keys::point(name);
+        let parts = target.bucket.list(&folder).await?.objects;
+        // A store with versioning goes on listing the folders of the points that earlier runs have deleted.
+        if parts.is_empty() && points::read(&target.bucket, name).await?.is_none() {
+            continue;
+        }
+
         // This comes first, so that no listed point lacks a part.
         target.delete_all(&[Garbage::in_point(name, keys::point_complete(name), &pins)]).await?;
 
-        let folder = keys::point(name);
-        let parts = target.bucket.list(&folder).await?.objects;
-        let parts = Vec::from_iter(
-            parts.iter().map(|part| Garbage::in_point(name, format!("{folder}{part}"), &pins)),
-        );
-        target.delete_all(&parts).await?;
+        let keys = parts
+            .iter()
+            .map(|part| format!("{folder}{part}"))
+            .filter(|key| *key != keys::point_complete(name));
+        target.delete_all(&Vec::from_iter(keys.map(|key| Garbage::in_point(name, key, &pins)))).await?;
+        deleted.push(name.clone());
     }
-    Ok(names)
+
+    target.update_index(|index| index.retain(|name| !names.contains(name))).await?;
+    Ok(deleted)
+}
+
+/// How many of the `names` are those of points before `cutoff`. After a clock that was ahead, names are later than their
+/// points, and would keep them.
+async fn count_old(target: &Target, names: &[String], cutoff: TimestampMs) -> Result<usize, CommandError> {
+    let second = TimestampMs(cutoff.0.div_euclid(1000) * 1000);
+    let choice = PointChoice::Before(second.utc_text().replace(".000Z", "Z"));
+
+    let counted = Reader::without_retries(&target.bucket).count_before(names, &choice).await;
+    counted.map_err(|error| CommandError::new(error.message, ""))
 }
 
 /// Returns how many objects it has deleted. The damage that it finds is added to `problems`.
@@ -138,7 +159,9 @@ async fn sweep_folder(
     let mut listing = FolderListing::default();
     bucket.list(&folder).await?.objects.iter().for_each(|name| listing.add(name));
     let head = match bucket.head(&folder).await? {
-        Err(corruption) if listing.has_head => return Ok((0, vec![corruption])),
+        Err(corruption) if listing.has_head || corruption.corruption.is_some() => {
+            return Ok((0, vec![corruption]));
+        }
         head => head.ok(),
     };
 
@@ -155,7 +178,7 @@ async fn sweep_folder(
     let mut corruption = Vec::new();
     for name in sweep.needed_manifests() {
         match bucket.get(&name.key(&folder), Head::decode).await? {
-            Ok(manifest) => sweep.keep_manifest(&manifest),
+            Ok(manifest) => sweep.keep_manifest(&name, &manifest),
             Err(found) => corruption.push(found),
         }
     }
@@ -163,6 +186,24 @@ async fn sweep_folder(
         match bucket.get(&entry.page_key(&folder), |bytes| Page::decode(bytes, &entry)).await? {
             Ok(page) => sweep.keep_page(&entry, &page),
             Err(found) => corruption.push(found),
+        }
+    }
+
+    // The listing may lack objects, which the manifests of the deleted points still reference.
+    for name in sweep.released_manifests() {
+        if let Ok(manifest) = bucket.get(&name.key(&folder), Head::decode).await? {
+            sweep.release_manifest(&name, &manifest);
+        }
+    }
+    for entry in sweep.released_pages() {
+        if let Ok(page) = bucket.get(&entry.page_key(&folder), |bytes| Page::decode(bytes, &entry)).await? {
+            sweep.release_page(&page);
+        }
+    }
+    for name in sweep.unlisted_objects() {
+        let key = format!("{folder}{name}");
+        if bucket.request(&key, || bucket.0.get_range(&key, 0..1)).await?.is_some() {
+            sweep.add_found(name);
         }
     }
 

@@ -1,12 +1,13 @@
 //! The bucket of a copy, and all requests that change it.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use bytes::Bytes;
 use clap::Args;
 use env::{BucketErrorKind, PutCondition};
 use futures::future::try_join_all;
-use remote::{FormatError, Garbage, Owner, keys};
+use remote::{FormatError, Garbage, Owner, PointIndex, keys};
 
 use crate::failure::CommandError;
 use crate::tiered::source::{Corruption, Source, checked, retrying};
@@ -114,6 +115,23 @@ impl Target {
         // An earlier attempt may have succeeded without a response.
         let is_stored = self.bucket.get(key, |stored| Ok(stored == bytes)).await? == Ok(true);
         if is_stored { Ok(()) } else { Err(self.superseded()) }
+    }
+
+    /// Changes the names in the index of the points, which is written anew if it is missing or corrupt.
+    pub(super) async fn update_index(
+        &self,
+        change: impl FnOnce(&mut BTreeSet<String>),
+    ) -> Result<(), CommandError> {
+        let (stored, condition) =
+            read_for_update(&self.bucket, keys::POINT_INDEX, PointIndex::decode).await?;
+        let mut index = stored.clone().unwrap_or_default();
+        change(&mut index.0);
+        if stored.as_ref() == Ok(&index) {
+            return Ok(());
+        }
+
+        self.confirm_claim().await?;
+        self.put(keys::POINT_INDEX, index.encode(), condition).await
     }
 
     pub(super) async fn delete_all(&self, garbage: &[Garbage]) -> Result<(), CommandError> {

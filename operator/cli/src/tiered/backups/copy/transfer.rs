@@ -13,8 +13,8 @@ use bytes::Bytes;
 use env::PutCondition;
 use futures::{StreamExt, TryStreamExt};
 use remote::{
-    Entry, FormatError, GroupOffset, Head, Page, PartitionId, PointItem, PointPartition, PointTopic,
-    RecoveryPoint, SavedLog, SavedRecord, Writer, keys,
+    Entry, FormatError, GroupOffset, Head, Page, PartitionId, PointCut, PointItem, PointPartition,
+    PointTopic, RecoveryPoint, SavedLog, SavedRecord, Writer, keys,
 };
 
 use super::target::{Target, read_for_update};
@@ -159,12 +159,20 @@ impl<'a> Transfer<'a> {
         parts.copy_section::<SavedRecord>(point, drop).await?;
         parts.copy_section::<GroupOffset>(point, drop).await?;
 
+        // A point of an earlier release has no cut.
+        let cut_key = keys::point_cut(&point.name);
+        let decode_cut = |bytes: &[u8]| PointCut::decode(&point.name, bytes);
+        if self.source.get(&cut_key, decode_cut).await?.is_ok() {
+            parts.copy(&cut_key, None, |bytes| decode_cut(bytes)).await?;
+        }
+
         let mut copied = parts.copied;
         self.copy_partitions(point, &topics, &mut copied).await?;
         if !copied.problems.is_empty() {
             return Ok(CopiedPoint { state: CopyState::Corrupt, ..copied });
         }
 
+        self.target.update_index(|index| index.extend([point.name.clone()])).await?;
         self.target.confirm_claim().await?;
         self.target.put(&keys::point_complete(&point.name), point.encode(), PutCondition::Always).await?;
         self.remember(point, &topics);

@@ -203,6 +203,14 @@ fn restored(facts: &Facts) -> Option<Finding> {
 
     let warning = restore.warning.as_ref().map(|warning| format!(", but {warning}")).unwrap_or_default();
     let complete = format!("the restore is complete{warning}");
+
+    // Only a drill that is told to take the bucket over has a problem after its restore.
+    let problem = restore::backup_and_restore_report(facts).and_then(|it| it.restore_problem.as_ref());
+    if restore.is_complete() && restore.drill && problem.is_some() {
+        let text = "the restore is complete, but has not taken the bucket over".to_owned();
+        return Some(failure(facts, RESTORED, Reason::Restoring, text, problem));
+    }
+
     Some(match (restore.is_complete(), restore.drill) {
         (false, _) => progress(facts, &restore),
         (true, true) => Finding::new(true, Reason::RestoreDrill, format!("{complete}; {DRILL}")),

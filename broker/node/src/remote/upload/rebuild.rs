@@ -1,0 +1,151 @@
+//! Gives a cluster that takes its bucket back a head with its own records again.
+//!
+//! The owner in between may have gone back to an earlier point, written other records at the same offsets, or applied its
+//! own retention. What this cluster has only in the bucket is then missing from the head. The objects still exist: a
+//! takeover keeps them for the deletion delay and saves the head that it replaces, and recovery points keep theirs.
+
+use std::sync::Arc;
+
+use env::{Env, PutCondition};
+use remote::{Head, PointTopic, keys};
+use restore::Reading;
+
+use super::head_writer::HeadWriter;
+use crate::remote::context::with_log;
+use crate::remote::read::LogShape;
+use crate::remote::{RemoteError, RemoteErrorKind, RemoteOwner};
+
+/// The topics in the last recovery point of each earlier owner, the newest first.
+type FormerPoints = Vec<Vec<PointTopic>>;
+
+impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
+    /// Replaces an earlier owner's head that lacks records which the log still has. Returns whether it has done so.
+    pub(super) async fn rebuild(&mut self, log: &LogShape) -> Result<bool, RemoteError> {
+        mistakes::inject!(HeadIsNotRebuilt => return Ok(false));
+        let may_be_removed_by_other_owner = self.version.is_none() && self.writer.generation > 1;
+        if !self.is_takeover() && !may_be_removed_by_other_owner {
+            return Ok(false);
+        }
+
+        let has_remote_records = log.offsets.start < log.local_start;
+        let lacks_start = self.head.log_start > log.offsets.start;
+        let lacks_end = has_remote_records && !reaches_disk(&self.head, log);
+        if !lacks_start && !lacks_end {
+            return Ok(false);
+        }
+
+        let former = if has_remote_records { self.find_former_head(log).await? } else { None };
+        let head = match former {
+            Some(former) if lacks_end || former.log_start < self.head.log_start => former,
+            // The disk has records that the head has dropped, so all that it has is uploaded again.
+            _ if self.head.log_start > log.local_start => {
+                Head::empty(&self.head.topic, self.head.writer, log.local_start)
+            }
+            _ => return Ok(false),
+        };
+
+        tracing::warn!(partition = %self.partition.topic_partition(), start = head.log_start.0, end = head.end().0,
+            "rebuilding a partition in the bucket, because another cluster has dropped records that this one still has");
+        let has_manifests = head.has_manifests;
+        self.replace_records(head);
+        self.head.has_manifests |= has_manifests;
+        self.protect_former_objects();
+        self.is_rebuilt = true;
+        Ok(true)
+    }
+
+    /// A head of an earlier owner that has the log's records up to those on the disk, and whose objects exist.
+    async fn find_former_head(&self, log: &LogShape) -> Result<Option<Head>, RemoteError> {
+        let key = format!("{}{}", self.folder, keys::FORMER_HEAD);
+        let saved = unless_damaged(self.uploads.store.get(&key, Head::decode).await)?;
+        if let Some((head, ..)) = saved
+            && self.is_usable(&head, log).await?
+        {
+            return Ok(Some(head));
+        }
+
+        let (topic_id, index) = self.partition.key();
+        for topics in self.former_points().await?.iter() {
+            let topic = topics.iter().find(|topic| topic.id == topic_id);
+            let Some(partition) = topic.and_then(|topic| topic.partitions.get(index as usize)) else {
+                continue;
+            };
+
+            let manifest = self.uploads.reads.reader().manifest(&self.folder, partition).await;
+            if let Some(head) = unless_damaged(manifest)?
+                && self.is_usable(&head, log).await?
+            {
+                return Ok(Some(head));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn is_usable(&self, head: &Head, log: &LogShape) -> Result<bool, RemoteError> {
+        if head.log_start >= log.local_start || !reaches_disk(head, log) {
+            return Ok(false);
+        }
+        let corruption =
+            self.uploads.reads.reader().find_corruption(&self.folder, head, Reading::NOTHING).await?;
+        Ok(corruption.is_none())
+    }
+
+    /// Cached, because every partition of a takeover needs the same.
+    async fn former_points(&self) -> Result<Arc<FormerPoints>, RemoteError> {
+        let store = &self.uploads.store;
+        let cache_key = format!("{}before-{}", keys::POINTS, self.writer.generation);
+        if let Some(cached) = store.cache.get(&cache_key) {
+            return Ok(cached);
+        }
+
+        let reader = self.uploads.reads.reader();
+        let mut points = FormerPoints::new();
+        let mut later_generation = self.writer.generation;
+        for name in reader.point_names().await?.iter().rev() {
+            let point = unless_damaged(reader.point(name).await)?;
+            let Some(point) = point.filter(|point| point.generation < later_generation) else { continue };
+
+            if let Some(topics) = unless_damaged(reader.topics(&point).await.map(Some))? {
+                later_generation = point.generation;
+                points.push(topics);
+            }
+        }
+
+        let size_bytes = points.iter().flatten().map(remote::PointItem::size_bytes).sum();
+        Ok(store.cache.insert(&cache_key, points, size_bytes))
+    }
+
+    /// Before a takeover discards records, saves the head that references them. Its owner may have had those only in the
+    /// bucket, and no recovery point may have them yet.
+    pub(super) async fn save_former_head(&self) -> Result<(), RemoteError> {
+        let discards_records = self.head.protected_until > self.uploads.context.expiry_time();
+        // A rebuild may have come from the saved head, and must find it again if this write of the head fails.
+        if !discards_records
+            || self.is_rebuilt
+            || !with_log(self.partition, |log| log.config().tiering.is_some())?
+        {
+            return Ok(());
+        }
+
+        let store = &self.uploads.store;
+        let former = unless_damaged(store.get_head(&self.folder).await)?;
+        let Some(former) = former.filter(|former| former.version == self.version) else { return Ok(()) };
+
+        let bytes = former.head.encode().expect("a stored head is consistent");
+        let key = format!("{}{}", self.folder, keys::FORMER_HEAD);
+        store.put(&key, vec![bytes], PutCondition::Always).await.map(drop)
+    }
+}
+
+/// Whether a head agrees with a log up to where its disk begins.
+fn reaches_disk(head: &Head, log: &LogShape) -> bool {
+    log.divergence(head).unwrap_or(head.end()) >= log.local_start
+}
+
+/// Another source may still have the records.
+fn unless_damaged<T>(read: Result<Option<T>, RemoteError>) -> Result<Option<T>, RemoteError> {
+    match read {
+        Err(error) if error.kind == RemoteErrorKind::Missing => Ok(None),
+        read => read,
+    }
+}

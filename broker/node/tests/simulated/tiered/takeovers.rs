@@ -1,0 +1,181 @@
+//! Takeovers by mistake and the way back, and what a later owner does with an earlier one's records.
+
+use super::backup::with_backup;
+use super::mishaps::{TIERED, UNTIL_SWEPT};
+use super::*;
+
+impl Cluster {
+    /// A cluster that goes back to `point` and owns the bucket, while this one is down.
+    async fn replaced_by(&self, name: &'static str, point: &str) -> Cluster {
+        self.destroy().await;
+        let take_over = |config: &mut RestoreConfig| {
+            config.point = point.parse().unwrap();
+            config.is_exact = true;
+            config.takes_over = true;
+        };
+        self.restored(name, take_over).await
+    }
+
+    async fn boot_all(&self) {
+        (0..3).for_each(|node| self.boot(node));
+        self.until(async || self.client.broker(NodeId(1), client::Lane::Shared).await.is_ok()).await;
+    }
+
+    /// As the runbook's way back says.
+    async fn take_back(&mut self) {
+        self.destroy().await;
+        self.remote.takeover_generation = 3;
+        self.boot_all().await;
+        self.until(async || self.head().is_some_and(|head| head.writer.generation == 3)).await;
+    }
+
+    async fn restore_reason(&self) -> String {
+        self.status().await.restore.unwrap().reason
+    }
+}
+
+#[test]
+fn no_takeover_happens_beside_a_running_owner_until_it_is_confirmed() {
+    with_backup(async |first| {
+        first.write(0..10).await;
+        first.point().await;
+
+        let mut restore = first.restoring("b", |config| config.takes_over = true).await;
+        let mut drill = first.restored("c", |_| {}).await;
+        drill.remote.restore.as_mut().unwrap().takes_over = true;
+        drill.restart().await;
+        for cluster in [&restore, &drill] {
+            cluster.until(async || cluster.restore_reason().await == "BucketInUse").await;
+        }
+
+        // The owner's next outage is no reason either.
+        first.destroy().await;
+        first.world.sleep(30 * SECOND).await;
+        assert!(drill.status().await.restore.unwrap().is_drill);
+        assert_eq!(restore.restore_reason().await, "BucketInUse");
+        assert_eq!(drill.status().await.generation, 1);
+
+        restore.remote.takeover_generation = 2;
+        restore.restart().await;
+        restore.await_restore().await;
+        assert_eq!(restore.status().await.generation, 2);
+    });
+}
+
+#[test]
+fn a_cluster_that_takes_its_bucket_back_has_its_tiered_records() {
+    // The records after the last point are only in the saved head. Without that, as after 0.4.0, the manifests remain.
+    for (has_saved_head, end) in [(true, 90), (false, 60)] {
+        with_backup(async |first| {
+            first.remote.delete_delay = 600 * SECOND;
+            first.restart().await;
+            first.configure(&TIERED).await;
+            first.write_remote(0..30).await;
+            let early = first.point().await;
+            first.write_remote(30..60).await;
+            first.write_points_only_on_request().await;
+            first.write_remote(60..end).await;
+
+            let mistake = first.replaced_by("b", &early).await;
+            mistake.write_remote(30..35).await;
+            mistake.requested_point().await;
+            mistake.destroy().await;
+            if !has_saved_head {
+                first.bucket.with_objects(|objects| objects.retain(|key, _| !key.ends_with("former-head")));
+            }
+
+            first.take_back().await;
+            first.write_remote(end..end + 10).await;
+            assert_eq!(first.read().await, Vec::from_iter(0..end + 10));
+
+            let point = first.requested_point().await;
+            assert_eq!(first.restored_exactly("c", &point).await.read().await, Vec::from_iter(0..end + 10));
+        });
+    }
+}
+
+#[test]
+fn the_retention_of_another_owner_deletes_nothing_of_a_cluster_that_takes_its_bucket_back() {
+    for configs in [&TIERED[..], &[]] {
+        with_backup(async |first| {
+            first.configure(configs).await;
+            first.write(0..60).await;
+            let point = first.pinned_point("good").await;
+            first.world.sleep(10 * SECOND).await;
+
+            let mistake = first.replaced_by("b", &point).await;
+            mistake.delete_all_records().await;
+            mistake.point().await;
+            mistake.destroy().await;
+
+            // A consumer of the replaced cluster makes it read the other's head.
+            first.boot_all().await;
+            first.world.sleep(10 * SECOND).await;
+            first.fetch(0).await;
+            first.world.sleep(10 * SECOND).await;
+            assert_eq!(first.offset(OffsetSpec::Earliest).await, Some(0));
+
+            first.take_back().await;
+            first.client.unpin_recovery_point("good").await.unwrap();
+            first.world.sleep(UNTIL_SWEPT).await;
+            assert_eq!(first.read().await, Vec::from_iter(0..60));
+            assert_eq!(first.restored("c", |_| {}).await.read().await, Vec::from_iter(0..60));
+        });
+    }
+}
+
+/// The second owner's records would continue the point in this partition, but not in one that the first had written to.
+#[test]
+fn a_restore_leaves_out_the_records_of_a_later_owner() {
+    for first_end in [10, 0] {
+        with_backup(async |first| {
+            first.write(0..first_end).await;
+            let point = first.pinned_point("last").await;
+
+            let second = first.replaced_by("b", &point).await;
+            second.write(first_end..60).await;
+            second.point().await;
+
+            let drill = first.restored("c", |config| config.point = point.parse().unwrap()).await;
+            assert_eq!(drill.read().await, Vec::from_iter(0..first_end));
+            assert!(drill.restore_warning().await.contains("numbers-0"));
+        });
+    }
+}
+
+#[test]
+fn a_topic_that_an_earlier_owner_has_deleted_is_erased() {
+    with_backup(async |first| {
+        first.remote.delete_delay = 3600 * SECOND;
+        first.restart().await;
+        first.write(0..30).await;
+        first.point().await;
+        first.delete_topic().await;
+        first.until(async || !first.objects("/deleted").is_empty()).await;
+        let point = first.point().await;
+
+        let second = first.replaced_by("b", &point).await;
+        second.point().await;
+        assert!(!second.objects(".data").is_empty());
+
+        second.delete_earlier_points().await;
+        assert!(second.await_erasure().await.is_empty());
+        assert_eq!(second.objects(""), []);
+    });
+}
+
+#[test]
+fn a_topic_that_a_takeover_brings_back_loses_its_mark() {
+    with_backup(async |first| {
+        first.write(0..30).await;
+        let point = first.pinned_point("good").await;
+        first.delete_topic().await;
+        first.until(async || !first.objects("/deleted").is_empty()).await;
+
+        let second = first.replaced_by("b", &point).await;
+        second.until(async || second.objects("/deleted").is_empty()).await;
+        second.client.unpin_recovery_point("good").await.unwrap();
+        second.world.sleep(UNTIL_SWEPT).await;
+        assert_eq!(second.restored("c", |_| {}).await.read().await, Vec::from_iter(0..30));
+    });
+}
