@@ -2233,8 +2233,8 @@ spec:
                 properties:
                   exact:
                     description: |-
-                      If true, the restore ends exactly at the recovery point, so that later tombstones stay out. If false, it includes
-                      the intact records that were uploaded later.
+                      If true, the restore ends exactly at the recovery point, so that later tombstones stay out and a consistent point
+                      splits no transaction. If false, it includes the intact records that were uploaded later.
                     type: boolean
                   excludeTopics:
                     description: The exact names of topics that are not restored.
@@ -2259,7 +2259,7 @@ spec:
                     type: string
                   takeOver:
                     description: |-
-                      If true, this cluster becomes the bucket's owner, and the original can no longer write to it. If false, the
+                      If true, this cluster becomes the bucket's owner, unless the original still runs. If false, the
                       restore is a drill, which only reads the bucket. Setting it later triggers a rolling restart.
                     type: boolean
                   topics:
@@ -3108,6 +3108,11 @@ spec:
               backup:
                 description: The newest recovery point of the backup. The condition `BackupReady` says whether it is too old.
                 properties:
+                  inconsistency:
+                    description: |-
+                      Why the point is not consistent across partitions and group offsets, so that an exact restore may split transactions.
+                      Absent if it is consistent.
+                    type: string
                   lackingPartitions:
                     description: Number of partitions that were unavailable, so that the point lacks their last records. Absent if none was.
                     minimum: 0

@@ -358,7 +358,7 @@ reasons! {
     "Backup and restore" {
         /// The backup has several topics with this name. Choose one with `spec.restore.topicId` of the `KafkaTopic`.
         AmbiguousTopic,
-        /// `spec.restore.ifBackupExists` has found a backup whose cluster still runs. Use another prefix, or stop that
+        /// A takeover has found that the bucket's owner still runs. Use another prefix, or stop that
         /// cluster and confirm the takeover with the `spec.remoteStorage.takeoverGeneration` in the message.
         BucketInUse,
         /// A group in `spec.restore.groups` of a `KafkaTopic` has members. Stop them.

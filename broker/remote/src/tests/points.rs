@@ -61,6 +61,38 @@ fn an_outage_expires_neither_the_newest_nor_the_periodic_points() {
 }
 
 #[test]
+fn a_point_from_the_future_neither_expires_others_nor_keeps_them() {
+    let mut points = [0, 30, 60, 90, 120].map(complete);
+    points[1].state = PointState::Whole(time(2 * DAY));
+
+    // Its successor's time is the latest at which it can have been written.
+    assert!(for_an_hour().expired(&points[..4], time(100)).is_empty());
+    assert_eq!(for_an_hour().expired(&points, time(150)), [0, 30, 60].map(name));
+}
+
+#[test]
+fn a_point_from_the_past_does_not_expire_its_predecessor_early() {
+    let mut points = [0, 30, 60, 90].map(complete);
+    points[2].state = PointState::Whole(time(-2 * DAY));
+
+    assert!(for_an_hour().expired(&points, time(89)).is_empty());
+}
+
+#[test]
+fn a_wrong_time_takes_no_period_from_the_right_ones() {
+    let retention = PointRetention { hourly_count: 3, ..for_an_hour() };
+    for wrong in [-2 * DAY, 2 * DAY] {
+        let mut points = [0, 60, 90, 120, 150].map(complete);
+        points[2].state = PointState::Whole(time(wrong));
+
+        let expired = retention.expired(&points, time(DAY));
+        let lost =
+            Vec::from_iter([0, 60].map(name).into_iter().filter(|name| expired.contains(&name.as_str())));
+        assert!(lost.is_empty(), "a time of {wrong} has expired {lost:?}");
+    }
+}
+
+#[test]
 fn a_period_keeps_a_limited_point_only_if_it_has_no_whole_one() {
     let mut points = [0, 30, 60, 120].map(complete);
     points[0].state = PointState::Limited(time(0));

@@ -278,7 +278,7 @@ pub const OWN_KEYS: &[OwnKey] = &[
         name: RESTORE_TAKEOVER,
         is_per_listener: false,
         default: "false",
-        doc: "Whether the restored cluster becomes the bucket's owner. Otherwise it only reads the bucket.",
+        doc: "Whether the restored cluster becomes the bucket's owner, [unless that still runs](../concepts/restore.md#the-owner-must-be-gone). Otherwise it only reads the bucket.",
     },
     OwnKey {
         name: RESTORE_TOPICS,

@@ -23,11 +23,11 @@ pub struct Restore {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 40))]
     pub until: Option<String>,
-    /// If true, the restore ends exactly at the recovery point, so that later tombstones stay out. If false, it includes
-    /// the intact records that were uploaded later.
+    /// If true, the restore ends exactly at the recovery point, so that later tombstones stay out and a consistent point
+    /// splits no transaction. If false, it includes the intact records that were uploaded later.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exact: bool,
-    /// If true, this cluster becomes the bucket's owner, and the original can no longer write to it. If false, the
+    /// If true, this cluster becomes the bucket's owner, unless the original still runs. If false, the
     /// restore is a drill, which only reads the bucket. Setting it later triggers a rolling restart.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub take_over: bool,

@@ -22,7 +22,7 @@ const ATTEMPT_COUNT: usize = 5;
 /// Write a topic's uploaded records as partition directories that Apache Kafka and Ottla open, without a broker.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Offsets are kept. A transaction whose marker is not uploaded yet gets one with its outcome, after the last record.
+    after_help = "Offsets are kept. A transaction whose marker is not uploaded yet is aborted after the last record, because it may lack records.
 To load the records into a cluster: create the topic there, export with its id, stop the brokers, and replace each
 replica's directory with the exported one.
 

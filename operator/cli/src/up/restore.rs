@@ -29,7 +29,7 @@ pub(super) struct RestoreArgs {
     /// End exactly at the point; otherwise the intact records that were uploaded later are included
     #[arg(long, requires = "restore")]
     exact: bool,
-    /// Become the bucket's owner, which ends the original cluster's uploads; otherwise the bucket is only read
+    /// Become the bucket's owner, unless the original cluster still runs; otherwise the bucket is only read
     #[arg(long, requires = "restore")]
     take_over: bool,
     /// Confirm a takeover that has stopped with RecoveryPointSuperseded or BucketInUse; its message has the number

@@ -36,6 +36,7 @@ import { badge, card, code, empty, facts, heading, muted, notice, progress } fro
  * @property {Figure} groups
  * @property {Figure} lackingPartitions
  * @property {boolean} immutable
+ * @property {string | null} inconsistency
  * @property {string[]} pins
  */
 /** @typedef {{rows: Point[], older: string | null}} Points */
@@ -59,14 +60,15 @@ const POINT_COLUMNS = [
 ];
 
 /** @type {(point: Point) => Content} */
-function pointState({ damage, lackingPartitions, immutable }) {
+function pointState({ damage, lackingPartitions, immutable, inconsistency }) {
   if (damage) return badge("bad", "Corrupt");
   if (lackingPartitions) return badge("warning", "Incomplete", `It lacks records of ${counted(lackingPartitions, "partition")}.`);
-  return immutable ? badge("good", "Complete") : badge("warning", "Not immutable", "It loses what its logs delete.");
+  if (!immutable) return badge("warning", "Not immutable", "It loses what its logs delete.");
+  return inconsistency ? badge("warning", "Not consistent", sentence(inconsistency)) : badge("good", "Complete");
 }
 
 /** @type {(backup: Backup, problems: string[]) => Content} */
-function backupCard({ state, message, warning, intervalSeconds }, problems) {
+function backupCard({ state, message, warning, intervalSeconds, erasure }, problems) {
   const isWriting = ["Pending", "Ready", "Failing"].includes(state);
   const isDoubtful = state === "Ready" && problems.length > 0;
   return card(
@@ -74,6 +76,7 @@ function backupCard({ state, message, warning, intervalSeconds }, problems) {
     h("p", {}, sentence(message), isWriting && muted(` A point is due every ${duration(intervalSeconds)}.`)),
     problems.map((problem) => notice("warning", sentence(problem))),
     warning && notice("warning", sentence(warning)),
+    erasure?.state === "Running" && notice("warning", ["An erasure is still running.", ...erasure.remaining.map(sentence)].join(" ")),
   );
 }
 

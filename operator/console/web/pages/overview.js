@@ -35,6 +35,7 @@ import { bootstrapAddress } from "./overview/snippets.js";
  * @property {Figure} ageSeconds
  * @property {number} intervalSeconds
  * @property {boolean} immutable
+ * @property {{state: string, remaining: string[]} | null} erasure
  * @property {Figure} verifiedAgeSeconds
  * @property {string | null} warning
  * @property {Restore | null} restore
