@@ -19,7 +19,7 @@ const LIMIT: Duration = Duration::from_secs(24 * 3600);
 /// The last lines of `--examples` name those that have failed.
 const EXAMPLE_LINES_MAX: usize = 20;
 /// What the seeds must have done at least once. Otherwise a rule of the ledger has had nothing to judge.
-const REQUIRED_COUNTS: [&str; 12] = [
+const REQUIRED_COUNTS: [&str; 13] = [
     "losses judged",
     "records behind the group",
     "logins",
@@ -27,6 +27,7 @@ const REQUIRED_COUNTS: [&str; 12] = [
     "restored topics",
     "restored clusters",
     "restored transactions",
+    "restored transactions of consistent points",
     "promoted topics",
     "topics that failed over",
     "erasures",
@@ -67,7 +68,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         let examples =
             process::run(PROGRAM, Command::new(&program).args(["histories", "--examples"]), LIMIT)?;
         let failure = process::tail(&examples.text(), EXAMPLE_LINES_MAX);
-        checks.that("each open finding still has its example", examples.status.success(), failure);
+        checks.that("each open finding still has its example, and no fixed one is back", examples.status.success(), failure);
     }
     Ok(checks.tally())
 }

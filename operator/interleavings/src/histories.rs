@@ -43,7 +43,7 @@ use tokio::sync::oneshot;
 use crate::harness::{Counts, Harness};
 use crate::{controllers, run, seeds};
 use finding::{Finding, Symptom};
-use open_findings::{OPEN, cause_of};
+use open_findings::{FIXED, OPEN, cause_of};
 use outcome::Outcome;
 use step::{DRAWN_COUNT, History, Theme};
 use team::Team;
@@ -71,8 +71,9 @@ pub struct Arguments {
     /// Let this open finding fail the run too, so that its history is shrunk and printed.
     #[arg(long, value_name = "CAUSE", value_parser = cause_names())]
     fail_on: Option<String>,
-    /// Instead of seeds, run and print the examples of these open findings, or of all. Fails if one has lost its finding.
-    #[arg(long, value_name = "CAUSE", num_args = 0.., value_parser = cause_names())]
+    /// Instead of seeds, run and print the examples of these findings, or of all. Fails if an open one has lost its
+    /// finding, or a fixed one has a finding.
+    #[arg(long, value_name = "CAUSE", num_args = 0.., value_parser = example_names())]
     #[arg(conflicts_with_all = ["seeds", "first_seed", "themes", "steps", "fail_on"])]
     examples: Option<Vec<String>>,
     /// Print a failing history as it is, without dropping steps.
@@ -133,6 +134,10 @@ pub fn main(arguments: &Arguments) -> ExitCode {
 
 fn cause_names() -> Vec<&'static str> {
     OPEN.iter().map(|cause| cause.name).collect()
+}
+
+fn example_names() -> Vec<&'static str> {
+    cause_names().into_iter().chain(FIXED.iter().map(|(name, _)| *name)).collect()
 }
 
 impl Arguments {

@@ -1,7 +1,7 @@
 //! The faults that the histories find and that are not fixed yet, by cause. Any other finding fails a run.
 //!
 //! An entry is as narrow as the ledger can make it, because it also hides every other fault with the same symptom in the
-//! same circumstances. The commit that fixes a cause removes its entry.
+//! same circumstances. The commit that fixes a cause moves its example to [`FIXED`].
 //!
 //! Random seeds have found each of these. The examples were written down from those seeds afterwards, so that they stay
 //! the same when steps are drawn differently.
@@ -31,24 +31,6 @@ pub struct Cause {
 
 /// The first entry that matches is a finding's cause.
 pub const OPEN: &[Cause] = &[
-    Cause {
-        name: "restore-commits-half-a-transaction",
-        fault: "A point ends inside a committed transaction, and the restore writes a commit marker there.",
-        symptoms: &[HalfTransaction],
-        circumstances: &[],
-        mentions: "",
-        ends_history: false,
-        example: examples::restore_commits_half_a_transaction,
-    },
-    Cause {
-        name: "exact-restore-splits-transaction",
-        fault: "A point is not a consistent cut across partitions.",
-        symptoms: &[SplitTransaction],
-        circumstances: &[],
-        mentions: "",
-        ends_history: false,
-        example: examples::exact_restore_splits_transaction,
-    },
     Cause {
         name: "policy-untiering-deletes-protected-topic",
         fault: "A policy with allowDeletion: false lets tiering be turned off, which deletes the records that are only in the bucket.",
@@ -95,78 +77,6 @@ pub const OPEN: &[Cause] = &[
         example: examples::recreated_without_backup,
     },
     Cause {
-        name: "takeover-has-no-way-back",
-        fault: "After a drill's takeover, the original cluster takes its bucket back, but not its tiered records.",
-        symptoms: &[ReadyTopicUnusable],
-        circumstances: &[TakenBack],
-        mentions: "cluster main has been Ready",
-        ends_history: true,
-        example: examples::takeover_has_no_way_back,
-    },
-    Cause {
-        name: "short-listing-deletes-pinned-point",
-        fault: "A sweep deletes the objects of a kept point that one listing has left out.",
-        symptoms: &[KeptPointCorrupt],
-        circumstances: &[ShortListings],
-        mentions: "",
-        ends_history: true,
-        example: examples::short_listing_deletes_pinned_point,
-    },
-    Cause {
-        name: "wrong-clock-expires-points",
-        fault: "A wrong clock lets points expire that are younger than the deletion delay, as when a broker starts with it.",
-        symptoms: &[KeptPointLost],
-        circumstances: &[WrongClock],
-        mentions: "",
-        ends_history: true,
-        example: examples::wrong_clock_expires_points,
-    },
-    Cause {
-        name: "taking-back-deletes-local-records",
-        fault: "A cluster that takes its bucket back deletes its own records up to the log start that the drill left there.",
-        symptoms: &[RecordsLost, HeldRecordsLost],
-        circumstances: &[TakenBack],
-        mentions: "in main: lost",
-        ends_history: true,
-        example: examples::taking_back_deletes_local_records,
-    },
-    Cause {
-        name: "short-listing-blocks-restore",
-        fault: "A restore is refused because one listing has left out its point.",
-        symptoms: &[RestoreFails],
-        circumstances: &[ShortListings],
-        mentions: "",
-        ends_history: false,
-        example: examples::short_listing_blocks_restore,
-    },
-    Cause {
-        name: "erasure-stops-at-empty-folders",
-        fault: "In a store that keeps listing emptied folders, an erasure succeeds and deletes nothing.",
-        symptoms: &[ErasedRecordsRemain],
-        circumstances: &[EmptyFolders],
-        mentions: "",
-        ends_history: false,
-        example: examples::erasure_stops_at_empty_folders,
-    },
-    Cause {
-        name: "erasure-misses-topic-deleted-before-takeover",
-        fault: "An erasure leaves the objects of a topic that was deleted before the bucket got its present owner.",
-        symptoms: &[ErasedRecordsRemain],
-        circumstances: &[NewOwner],
-        mentions: "",
-        ends_history: false,
-        example: examples::erasure_misses_topic_deleted_before_takeover,
-    },
-    Cause {
-        name: "short-listing-delays-erasure",
-        fault: "If listings are short during an erasure, erased records stay for longer than the deletion delay.",
-        symptoms: &[ErasedRecordsRemain],
-        circumstances: &[ShortListings],
-        mentions: "",
-        ends_history: false,
-        example: examples::short_listing_delays_erasure,
-    },
-    Cause {
         name: "restored-policy-outlives-git",
         fault: "No status shows a restored policy that Git lacks, or says how to remove it, although it blocks a link back.",
         symptoms: &[Unsettled],
@@ -193,6 +103,23 @@ pub const OPEN: &[Cause] = &[
         ends_history: false,
         example: examples::revoked_user_restored,
     },
+];
+
+/// The name and the example of a cause that is fixed.
+pub type Fixed = (&'static str, fn() -> History);
+
+/// These examples must have no finding.
+pub const FIXED: &[Fixed] = &[
+    ("restore-commits-half-a-transaction", examples::restore_commits_half_a_transaction),
+    ("exact-restore-splits-transaction", examples::exact_restore_splits_transaction),
+    ("takeover-has-no-way-back", examples::takeover_has_no_way_back),
+    ("taking-back-deletes-local-records", examples::taking_back_deletes_local_records),
+    ("short-listing-deletes-pinned-point", examples::short_listing_deletes_pinned_point),
+    ("short-listing-blocks-restore", examples::short_listing_blocks_restore),
+    ("short-listing-delays-erasure", examples::short_listing_delays_erasure),
+    ("wrong-clock-expires-points", examples::wrong_clock_expires_points),
+    ("erasure-stops-at-empty-folders", examples::erasure_stops_at_empty_folders),
+    ("erasure-misses-topic-deleted-before-takeover", examples::erasure_misses_topic_deleted_before_takeover),
 ];
 
 /// The open cause of a finding, if it has one.

@@ -1,10 +1,10 @@
-//! Runs the example of each open finding, which shows that the list has no entry whose fault is gone.
+//! Runs the example of each finding. That shows that no open entry's fault is gone, and that no fixed fault is back.
 
 use std::process::ExitCode;
 
 use parking_lot::Mutex;
 
-use super::open_findings::{Cause, OPEN, cause_of};
+use super::open_findings::{Cause, FIXED, Fixed, OPEN, cause_of};
 use super::outcome::Outcome;
 use super::run_in;
 use crate::harness::Harness;
@@ -12,31 +12,51 @@ use crate::seeds;
 
 /// Some faults need a race, and any change of the product shifts the timing. So an example's steps get several timings.
 const TIMING_COUNT: u64 = 12;
+/// The example of a fixed cause cannot stop at its first finding, so it gets fewer.
+const FIXED_TIMING_COUNT: u64 = 3;
 
 /// Runs the examples of these causes, or of all if none is named.
 #[expect(clippy::print_stdout, reason = "users and the verify command read the output")]
 pub fn main(names: &[String]) -> ExitCode {
-    let causes =
-        Vec::from_iter(OPEN.iter().filter(|it| names.is_empty() || names.iter().any(|name| name == it.name)));
-    let stale = Mutex::new(Vec::new());
+    let is_selected = |cause: &str| names.is_empty() || names.iter().any(|name| name == cause);
+    let open = Vec::from_iter(OPEN.iter().filter(|cause| is_selected(cause.name)));
+    let fixed = Vec::from_iter(FIXED.iter().filter(|(name, _)| is_selected(name)));
+    let failures = Mutex::new(Vec::new());
 
-    seeds::for_each(0..causes.len() as u64, |index| {
-        let cause = causes[index as usize];
+    seeds::for_each(0..open.len() as u64, |index| {
+        let cause = open[index as usize];
         let outcome = reproduce(cause);
         println!("#### {}: {}\n{}\n", cause.name, cause.fault, outcome.transcript.join("\n"));
         if !has_finding(&outcome, cause) {
-            stale.lock().push(cause.name);
+            failures.lock().push(format!(
+                "the example of {} no longer leads to that finding; if the fault is fixed, move it to FIXED in open_findings.rs",
+                cause.name
+            ));
         }
     });
 
-    let stale = stale.into_inner();
-    for name in &stale {
-        println!(
-            "the example of {name} no longer leads to that finding; if the fault is fixed, remove it from open_findings.rs"
-        );
+    seeds::for_each(0..fixed.len() as u64, |index| {
+        let (name, _) = fixed[index as usize];
+        let outcome = search_for_return(fixed[index as usize]);
+        println!("#### {name}: fixed\n{}\n", outcome.transcript.join("\n"));
+        if let Some(finding) = outcome.unlisted() {
+            failures.lock().push(format!("the example of {name}, which was fixed, has a finding: {finding}"));
+        }
+    });
+
+    let failures = failures.into_inner();
+    for failure in &failures {
+        println!("{failure}");
     }
-    println!("{} of {} examples lead to their findings", causes.len() - stale.len(), causes.len());
-    if stale.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    let example_count = open.len() + fixed.len();
+    println!("{} of {example_count} examples end as they are listed", example_count - failures.len());
+    if failures.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// The first run that has a finding which is not open, or else the last.
+fn search_for_return((_, example): &Fixed) -> Outcome {
+    let run = |timing| run_in(Harness::for_histories(timing), example(), None);
+    (1..FIXED_TIMING_COUNT).map(run).find(|outcome| outcome.unlisted().is_some()).unwrap_or_else(|| run(0))
 }
 
 /// The first run that has the finding, or else the last.

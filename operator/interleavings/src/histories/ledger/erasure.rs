@@ -8,13 +8,14 @@ use crate::histories::site::{Site, TopicAt};
 
 pub(super) struct Erasure {
     records: BTreeSet<RecordId>,
+    requested_at: Millis,
     deadline: Millis,
 }
 
 impl Ledger {
     /// The manual's erasure has succeeded for a topic that is empty or deleted. By the deadline, the bucket must lack that
     /// topic's records and those of every other deleted topic.
-    pub fn erase(&mut self, topic: &TopicAt, deadline: Millis) {
+    pub fn erase(&mut self, topic: &TopicAt, requested_at: Millis, deadline: Millis) {
         let mut records = BTreeSet::new();
         let mut elsewhere = BTreeSet::new();
 
@@ -33,7 +34,17 @@ impl Ledger {
 
         records.retain(|record| !elsewhere.contains(record));
         self.count("erased records", records.len());
-        self.erasure = Some(Erasure { records, deadline });
+        self.erasure = Some(Erasure { records, requested_at, deadline });
+    }
+
+    /// Ottla says that its erasure of this `time` has ended and left nothing, so the records are due now. A time in the
+    /// future is that of a wrong clock, and may belong to an earlier erasure.
+    pub fn end_erasure(&mut self, now: Millis, time: Millis) {
+        if let Some(erasure) =
+            self.erasure.as_mut().filter(|erasure| (erasure.requested_at..=now).contains(&time))
+        {
+            erasure.deadline = now;
+        }
     }
 
     /// The cluster that was to delete the erased records has lost its bucket.

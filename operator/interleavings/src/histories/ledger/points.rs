@@ -29,6 +29,8 @@ pub struct PointView {
     pub name: String,
     /// It has everything that was committed before this time.
     pub time: Millis,
+    /// Whether Ottla says that it is one moment of all partitions.
+    pub is_consistent: bool,
 }
 
 /// A point in the response to `ottla backups list`.
@@ -45,6 +47,7 @@ pub(super) struct Point {
     pub ended_by: Millis,
     /// The topics that it has for certain.
     pub logs: Vec<LogId>,
+    pub is_consistent: bool,
     pins: BTreeSet<String>,
     /// Whether an administrator has deleted it, or its loss has been reported.
     is_given_up: bool,
@@ -80,17 +83,25 @@ impl Ledger {
             log.found_at < point.time && !may_be_deleted && !self.backup.excluded.contains(&log.topic.name)
         };
         let logs = self.live_logs(Site::Main).into_iter().filter(is_in_point).collect();
-        let PointView { name, time } = point;
+        let PointView { name, time, is_consistent } = point;
         self.backup.points.push(Point {
             name,
             time,
             ended_by: now,
             logs,
+            is_consistent,
             pins: BTreeSet::new(),
             is_given_up: false,
             deleted_at: None,
         });
         self.count("points", 1);
+        self.count("consistent points", usize::from(is_consistent));
+    }
+
+    /// Whether a choice is exactly a point that Ottla has called consistent.
+    pub(super) fn is_consistent(&self, choice: &Choice) -> bool {
+        let Choice::Exact(name) = choice else { return false };
+        self.backup.points.iter().any(|point| point.name == *name && point.is_consistent)
     }
 
     /// A plan says that the backup no longer has a topic.

@@ -22,6 +22,8 @@ pub(super) struct Restored {
     source: LogId,
     /// The restore, if the manual says that it has whole transactions. Topics of one restore have the same value.
     exact_restore: Option<String>,
+    /// Whether Ottla has called its point consistent, so that a transaction is in all of its partitions or in none.
+    is_consistent: bool,
 }
 
 impl Ledger {
@@ -65,7 +67,8 @@ impl Ledger {
             self.logs[log].has_compacted = self.logs[source].has_compacted;
             self.handovers.insert(topic, Handover { records, ..Handover::default() });
             let exact_restore = matches!(request.choice, Choice::Exact(_)).then(|| name.clone());
-            restored.push(Restored { log, source, exact_restore });
+            let is_consistent = self.is_consistent(&request.choice);
+            restored.push(Restored { log, source, exact_restore, is_consistent });
         }
         restored
     }
@@ -112,7 +115,7 @@ impl Ledger {
             }
             self.handovers.insert(topic, Handover { records, ..Handover::default() });
             let exact_restore = matches!(choice, Choice::Exact(_)).then(|| site.to_string());
-            restored.push(Restored { log, source, exact_restore });
+            restored.push(Restored { log, source, exact_restore, is_consistent: self.is_consistent(choice) });
         }
         restored
     }
@@ -177,13 +180,19 @@ impl Ledger {
         }
     }
 
-    /// Rule 2: an exact restore has all or none of a transaction's records in its topics.
+    /// Rule 2: an exact restore has all or none of a transaction's records in a partition. If its point is consistent,
+    /// that holds for all its topics together.
     pub(super) fn check_transactions_are_whole(&mut self, restored: &[Restored], view: &ClusterView) {
         type Partitions = BTreeSet<(LogId, usize)>;
         let mut transactions: BTreeMap<(&str, TransactionId), (Partitions, Partitions)> = BTreeMap::new();
+        let mut consistent_restores = BTreeSet::new();
 
-        for Restored { log, source, exact_restore } in restored {
+        for Restored { log, source, exact_restore, is_consistent } in restored {
             let Some(restore) = exact_restore else { continue };
+            if *is_consistent {
+                consistent_restores.insert(restore.as_str());
+            }
+
             let topic_view = &view.topics[&self.logs[*log].topic.name];
             let source = &self.logs[*source];
             for place in source.entries.keys() {
@@ -204,8 +213,10 @@ impl Ledger {
         let checked_count = transactions.len();
         let halved =
             transactions.values().find_map(|(present, absent)| present.intersection(absent).next().copied());
+        transactions.retain(|(restore, _), _| consistent_restores.contains(restore));
         let split =
             transactions.values().find_map(|(present, absent)| absent.difference(present).next().copied());
+        self.count("restored transactions of consistent points", transactions.len());
         self.count("restored transactions", checked_count);
 
         if let Some((log, partition)) = halved {

@@ -92,7 +92,10 @@ impl Story {
     }
 
     fn write_point(&mut self) -> Choice {
-        self.ledger.learn_point(self.now, PointView { name: "point".to_owned(), time: self.now });
+        self.ledger.learn_point(
+            self.now,
+            PointView { name: "point".to_owned(), time: self.now, is_consistent: true },
+        );
         assert_eq!(self.view(Site::Main), []);
         Choice::Exact("point".to_owned())
     }
@@ -353,7 +356,7 @@ fn an_erased_record_must_be_gone_by_the_deadline() {
 
     let object = format!("header{}trailer", erased.record.to_value());
     let in_bucket = || RecordId::all_in(object.as_bytes()).map(|id| (id, "key".to_owned())).collect();
-    story.ledger.erase(&at(Site::Main), story.now + MINUTE);
+    story.ledger.erase(&at(Site::Main), 0, story.now + MINUTE);
     story.ledger.judge_erasure(story.now, in_bucket);
     assert_eq!(story.symptoms(), []);
     story.ledger.judge_erasure(story.now + MINUTE, in_bucket);

@@ -1,4 +1,4 @@
-//! A short history for each open finding.
+//! A short history for each finding, open or fixed.
 
 use serde_json::{Value, json};
 

@@ -119,12 +119,19 @@ impl Team {
         if self.is_bucket_taken || backup.problem.is_some() || !is_true(&cluster, "BackupReady") {
             return;
         }
+        if let Some(erasure) = backup.erasure.as_ref().filter(|it| !it.is_running && it.remainders.is_empty())
+        {
+            self.ledger().end_erasure(now, erasure.time.0);
+        }
+
         // An old time is that of an earlier owner's point, and a future one that of a wrong clock.
         let is_recent = |time| (self.backup_began..=now).contains(&time);
         if let Some(point) =
             backup.point.as_ref().filter(|it| is_recent(it.time.0) && backup.lacking_partition_count == 0)
         {
-            self.ledger().learn_point(now, PointView { name: point.name.clone(), time: point.time.0 });
+            let is_consistent = backup.inconsistency.is_none();
+            self.ledger()
+                .learn_point(now, PointView { name: point.name.clone(), time: point.time.0, is_consistent });
             self.has_current_backup = true;
         }
 

@@ -63,7 +63,9 @@ impl Team {
             }
 
             // The point's own time may be that of a wrong clock.
-            self.ledger().learn_point(self.now(), PointView { name: point.name.clone(), time: requested_at });
+            let is_consistent = recovery.backup.inconsistency.is_none();
+            let view = PointView { name: point.name.clone(), time: requested_at, is_consistent };
+            self.ledger().learn_point(self.now(), view);
             self.has_current_backup = true;
             return Some(point.name.clone());
         }
@@ -276,11 +278,12 @@ impl Team {
         self.sleep(SECOND).await;
         let point = self.create_point(client).await?;
         self.say_ottla(Site::Main, &format!("backups delete --before {before} --execute"));
+        let requested_at = self.now();
         self.ledger().delete_points_before(&point);
         let deleted = self.note_response(client.delete_recovery_points(&before).await)?;
         self.ledger().confirm_deletion(self.now(), &deleted);
 
-        self.ledger().erase(topic, self.now() + ERASURE_TIME);
+        self.ledger().erase(topic, requested_at, self.now() + ERASURE_TIME);
         Some(())
     }
 }

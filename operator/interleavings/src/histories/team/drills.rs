@@ -10,7 +10,7 @@ use crate::histories::ledger::{Choice, Millis, SECOND};
 use crate::histories::manifests::{self, Resource};
 use crate::histories::site::Site;
 use crate::histories::step::Pick;
-use crate::object::readiness;
+use crate::object::{condition, readiness};
 
 pub(super) const CLUSTER_RESTORE_TIME_MAX: Millis = 150 * SECOND;
 
@@ -39,7 +39,12 @@ impl Team {
 
         let limit = (self.faults_end - self.now()).max(0) + CLUSTER_RESTORE_TIME_MAX;
         let is_decided = |team: &Self| team.cluster_has(Site::Drill, "Ready") || team.is_takeover_refused();
-        if !self.wait_until(limit, is_decided).await {
+        let mut has_decided = self.wait_until(limit, is_decided).await;
+        if self.confirm_takeover().await.is_some() {
+            has_decided = self.wait_until(limit, is_decided).await;
+        }
+
+        if !has_decided {
             let status = self.harness.get(CLUSTER, Site::Drill.name())?;
             self.ledger().report(Symptom::RestoreFails, format!("the drill reports {}", readiness(&status)));
         } else if !self.is_takeover_refused() {
@@ -62,8 +67,34 @@ impl Team {
         self.say(format!("kubectl patch kafkaclusters.ottla.dev drill --type=merge -p '{patch}'"));
         self.note_takeover();
         self.harness.write(Verb::Merge, CLUSTER, Site::Drill.name(), patch);
-        self.wait_until(60 * SECOND, |team| team.cluster_has(Site::Drill, "BackupReady")).await;
+
+        let has_backup = |team: &Self| team.cluster_has(Site::Drill, "BackupReady");
+        self.wait_until(60 * SECOND, |team| has_backup(team) || team.confirmation().is_some()).await;
+        if self.confirm_takeover().await.is_some() {
+            self.wait_until(60 * SECOND, has_backup).await;
+        }
         Some(())
+    }
+
+    /// A takeover beside the running main cluster is refused. The team insists, as the message says that it can.
+    async fn confirm_takeover(&mut self) -> Option<()> {
+        let patch = json!({"spec": {"remoteStorage": {"takeoverGeneration": self.confirmation()?}}});
+        self.say(format!("kubectl patch kafkaclusters.ottla.dev drill --type=merge -p '{patch}'"));
+        self.harness.write(Verb::Merge, CLUSTER, Site::Drill.name(), patch);
+        self.count("refused takeovers");
+
+        self.wait_until(60 * SECOND, |team| team.confirmation().is_none()).await;
+        Some(())
+    }
+
+    /// The generation that confirms a takeover which the drill has refused because the main cluster runs.
+    fn confirmation(&self) -> Option<u32> {
+        let drill = self.harness.get(CLUSTER, Site::Drill.name())?;
+        let restored = condition(&drill, "Restored");
+        if restored["reason"] != "BucketInUse" {
+            return None;
+        }
+        advised_generation(restored["message"].as_str()?)
     }
 
     pub(super) async fn delete_drill(&mut self) -> Option<()> {
@@ -98,4 +129,10 @@ impl Team {
         self.ledger().cancel_erasure();
         self.count("takeovers");
     }
+}
+
+/// The `takeoverGeneration` that a status message advises.
+pub(super) fn advised_generation(message: &str) -> Option<u32> {
+    let (_, rest) = message.split_once("takeoverGeneration (ottla.remote.takeover.generation) to ")?;
+    rest.split(|it: char| !it.is_ascii_digit()).next()?.parse().ok()
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use client::ConfigResource;
 use serde_json::{Value, json};
 
+use super::drills::advised_generation;
 use super::{Team, is_true};
 use crate::call::{CLUSTER, LINK, TOPIC, USER, Verb};
 use crate::histories::finding::{Circumstance, Symptom};
@@ -196,12 +197,7 @@ impl Team {
             {
                 Some(Remedy::RestoreLatest)
             }
-            CLUSTER => {
-                let (_, rest) =
-                    messages.split_once("takeoverGeneration (ottla.remote.takeover.generation) to ")?;
-                let digits = rest.split(|it: char| !it.is_ascii_digit()).next()?;
-                digits.parse().ok().map(Remedy::TakeOver)
-            }
+            CLUSTER => advised_generation(&messages).map(Remedy::TakeOver),
             LINK if messages.contains("change the policy") => {
                 Some(Remedy::RemovePolicy(manifests::site_of(&resource["spec"]["target"])))
             }
