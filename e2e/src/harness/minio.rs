@@ -1,7 +1,5 @@
 //! MinIO from conda-forge, as a local S3 store with static credentials. `curl` administers it.
 
-mod client;
-
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::process::Command;
@@ -10,23 +8,19 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use serde_json::json;
 
-pub use self::client::{Client, Object};
 use super::conda;
 use super::context::Context;
 use super::pki::Authority;
 use super::port::Port;
 use super::process::{self, Process};
+pub use super::s3::{ACCESS_KEY, BUCKET, SECRET_KEY};
+use super::s3::{Client, UNSIGNED};
 
-pub const ACCESS_KEY: &str = "ottla-test";
-pub const SECRET_KEY: &str = "ottla-test-secret";
-/// It exists from the start.
-pub const BUCKET: &str = "records";
 /// The one key of the built-in KMS.
 pub const KMS_KEY: &str = "ottla-test-key";
 
 const PACKAGE: &str = "minio-server=2025.01.20.14.49.07";
 const LIMIT: Duration = Duration::from_secs(60);
-const UNSIGNED: &str = "x-amz-content-sha256: UNSIGNED-PAYLOAD";
 
 /// A server, running or stopped.
 pub struct Minio {

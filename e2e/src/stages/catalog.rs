@@ -121,7 +121,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("compat-kafka-tests", Compatibility, 90, "Apache Kafka's own integration tests; with --full all classes, in about an hour", &[Java, Root], super::compat_kafka_tests::run),
     Stage::gate("failover", Faults, 12, "kill -9 of a leader among three nodes, under Kafka's Java clients", &[Java, Root], super::failover::run),
     Stage::gate("tiered", Recovery, 13, "tiered storage on MinIO: reads, a new replica, an outage; with --full also a directory and Azurite (Node.js)", &[Java, Curl, Micromamba], super::tiered::run),
-    Stage::gate("backup", Recovery, 47, "a cluster is restored from its bucket alone; with --full also MinIO, kills, a takeover and corrupt objects", &[Java, Curl, Micromamba], super::backup::run),
+    Stage::gate("backup", Recovery, 100, "a cluster is restored from its bucket alone, a transfer application continues, and a versioned MinIO expires and erases; with --full also SeaweedFS, kills, a takeover and corrupt objects", &[Java, Curl, Micromamba], super::backup::run),
     Stage::gate("slow-disks", Faults, 17, "stalled writes delay only their partitions, and cause no election", &[Root], super::slow_disks::run),
     Stage::gate("wan", Faults, 18, "three nodes and two mirror links across delay and packet loss; with --full also kills, an outage and 300 kB/s", &[Root], super::wan::run),
     Stage::extra("cluster", Faults, 380, "three nodes under kills, partitions, power cuts and bad disks; mixed with Apache Kafka", &[Java, Root], super::cluster::run),

@@ -2,11 +2,12 @@
 
 use std::fs;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, bail, ensure};
 use rustix::process::Signal;
 use serde_json::json;
 
-use super::lab::{Lab, files};
+use super::bucket::{Store, files};
+use super::lab::Lab;
 use crate::harness::mirror::clients::same;
 
 const TOPICS: &[&str] = &["orders", "tiered", "emptied", "empty"];
@@ -61,7 +62,7 @@ pub(super) fn restores_alone(lab: &mut Lab<'_>) -> Result<()> {
 /// The source's credentials may only read, and those of the target, which has Object Lock, may not delete.
 pub(super) fn least_permissions(lab: &mut Lab<'_>) -> Result<()> {
     const READING: &[&str] = &["s3:GetObject", "s3:ListBucket"];
-    let minio = lab.minio.context("the scenario needs MinIO")?;
+    let Store::Minio(minio) = lab.store else { bail!("the scenario needs MinIO") };
     minio.create_locked_bucket("vault")?;
     fs::write(lab.dir.join("source.env"), minio.temporary_credentials(READING)?)?;
     fs::write(

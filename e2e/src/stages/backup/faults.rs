@@ -7,7 +7,8 @@ use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
 use serde_json::json;
 
-use super::lab::{Lab, files};
+use super::bucket::files;
+use super::lab::Lab;
 use crate::harness::broker::Volume;
 use crate::harness::http;
 use crate::harness::mirror::clients::{Record, same};
@@ -120,16 +121,16 @@ fn lose_cluster(lab: &mut Lab<'_>) -> Result<String> {
 }
 
 fn data_key(lab: &Lab<'_>, folder: &str) -> Result<String> {
-    let objects = files(&lab.objects.join(folder))?;
+    let objects = files(&lab.directory().join(folder))?;
     let (largest, _) = objects.iter().max_by_key(|(_, bytes)| bytes.len()).context("no object")?;
-    Ok(largest.strip_prefix(&lab.objects)?.display().to_string())
+    Ok(largest.strip_prefix(lab.directory())?.display().to_string())
 }
 
 /// The newest, because their names begin with that of their point.
 fn manifest_key(lab: &Lab<'_>, folder: &str) -> Result<String> {
-    let objects = files(&lab.objects.join(folder))?;
+    let objects = files(&lab.directory().join(folder))?;
     let newest = objects.keys().rfind(|path| path.extension().is_some_and(|it| it == "manifest"));
-    Ok(newest.context("no manifest")?.strip_prefix(&lab.objects)?.display().to_string())
+    Ok(newest.context("no manifest")?.strip_prefix(lab.directory())?.display().to_string())
 }
 
 pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
@@ -141,7 +142,7 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
     let parts =
         ["complete", "topics-0", "metadata-0", "offsets-0"].map(|part| format!("points/{point}/{part}"));
     for key in parts.into_iter().chain([manifest_key(lab, &folder)?, data_key(lab, &folder)?]) {
-        let path = lab.objects.join(&key);
+        let path = lab.directory().join(&key);
         let bytes = fs::read(&path)?;
         // A point without its description is only unfinished.
         for state in ["missing", "corrupt"].into_iter().skip(key.ends_with("complete").into()) {
@@ -156,13 +157,13 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
     restored.stop(Signal::TERM)?;
 
     // The point does not depend on the head, but on its own objects.
-    fs::remove_file(lab.objects.join(&head))?;
+    fs::remove_file(lab.directory().join(&head))?;
     lab.exits("backups verify --url BUCKET", 0, &format!("warning: the object {head} is missing"))?;
     let (_headless, headless) = lab.up("--restore BUCKET --data-dir headless")?;
     ensure!(lab.clients.read(&headless, "orders")?.len() == 200, "the restore without a head lacks records");
 
     let key = data_key(lab, &folder)?;
-    fs::remove_file(lab.objects.join(&key))?;
+    fs::remove_file(lab.directory().join(&key))?;
     lab.exits(&format!("{RESTORE} other"), 1, &key)?;
     lab.up("--restore --data-dir other --exclude-topic orders").map(drop)
 }
@@ -170,9 +171,9 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
 pub(super) fn variables(lab: &mut Lab<'_>) -> Result<()> {
     let folder = lose_cluster(lab)?;
     let key = data_key(lab, &folder)?;
-    let bytes = fs::read(lab.objects.join(&key))?;
+    let bytes = fs::read(lab.directory().join(&key))?;
     let ports = Volume::new(lab.context, &[])?;
-    fs::write(lab.objects.join(&key), flipped(&bytes))?;
+    fs::write(lab.directory().join(&key), flipped(&bytes))?;
 
     let new = ports.address().to_string();
     let controller = ports.controller_address();
@@ -183,7 +184,7 @@ pub(super) fn variables(lab: &mut Lab<'_>) -> Result<()> {
          KAFKA_OTTLA_REMOTE_BACKUP_ENABLE=true KAFKA_OTTLA_RESTORE_POINT=latest KAFKA_OTTLA_RESTORE_TAKEOVER=true",
         ports.http_address()
     ))?;
-    start.env("KAFKA_OTTLA_REMOTE_URL", format!("file://{}", lab.objects.display()));
+    start.env("KAFKA_OTTLA_REMOTE_URL", format!("file://{}", lab.directory().display()));
 
     let _broker = Process::spawn("ottla start", &mut start, &lab.dir.join("log"))?;
     eventually("the report of the object", || lab.exits(&format!("backups status -b {new}"), 3, &key))?;
@@ -194,7 +195,7 @@ pub(super) fn variables(lab: &mut Lab<'_>) -> Result<()> {
         "until its restore is complete",
     )?;
     lab.has_charted_metrics(&http::get(ports.http_address(), "/metrics")?, "ottla_restore_")?;
-    fs::write(lab.objects.join(key), bytes)?;
+    fs::write(lab.directory().join(key), bytes)?;
     eventually("the restore, and a new point", || {
         lab.exits(&format!("backups status -b {new}"), 0, "Ready")
     })?;

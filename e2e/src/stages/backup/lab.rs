@@ -1,46 +1,35 @@
 //! What the scenarios share: a directory for manifests and data, a bucket, and `ottla`.
 
-use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
+use super::bucket::{Bucket, Store};
 use crate::harness::cluster::now_ms;
 use crate::harness::context::Context;
 use crate::harness::http;
-use crate::harness::minio::{ACCESS_KEY, BUCKET, Minio, SECRET_KEY};
 use crate::harness::mirror::clients::{Clients, Record};
 use crate::harness::mirror::{LIMIT, eventually};
 use crate::harness::process::{self, Output};
+use crate::harness::s3::{ACCESS_KEY, BUCKET, SECRET_KEY};
 use crate::harness::up::Up;
+
+/// The bucket of a scenario on [`Store::Directory`], relative to where commands run.
+const DIRECTORY: &str = "bucket";
 
 pub(super) struct Lab<'a> {
     pub(super) context: &'a Context,
     pub(super) clients: &'a mut Clients,
-    /// The store, unless the bucket is a directory.
-    pub(super) minio: Option<&'a Minio>,
+    pub(super) store: Store<'a>,
     /// Where commands run.
     pub(super) dir: PathBuf,
-    /// Where the store keeps the objects.
-    pub(super) objects: PathBuf,
+    pub(super) bucket: Bucket,
     /// The words for `BUCKET` in a command.
-    bucket: String,
+    bucket_words: String,
     /// The spec of [`Lab::write_manifest`].
     pub(super) spec: Value,
-}
-
-/// The files below a directory, with their content.
-pub(super) fn files(dir: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
-    let mut all = BTreeMap::new();
-    for entry in std::fs::read_dir(dir)? {
-        match entry?.path() {
-            path if path.is_dir() => all.extend(files(&path)?),
-            path => all.extend([(path.clone(), std::fs::read(path)?)]),
-        }
-    }
-    Ok(all)
 }
 
 /// The metrics of the first node.
@@ -59,22 +48,25 @@ impl<'a> Lab<'a> {
     pub(super) fn new(
         context: &'a Context,
         clients: &'a mut Clients,
-        minio: Option<&'a Minio>,
-        index: usize,
+        store: Store<'a>,
+        prefix: &str,
     ) -> Result<Self> {
         let dir = context.scratch("backup")?;
-        let prefix = format!("{BUCKET}/case-{index}");
-        let (objects, bucket, mut storage) = match minio {
+        let (bucket, bucket_words, mut storage) = match store.client() {
             None => (
-                dir.join("bucket"),
-                "bucket".to_owned(),
-                json!({"url": format!("file://{}/bucket", dir.display())}),
+                Bucket::Directory(dir.join(DIRECTORY)),
+                DIRECTORY.to_owned(),
+                json!({"url": format!("file://{}", dir.join(DIRECTORY).display())}),
             ),
-            Some(minio) => (
-                minio.dir().join(&prefix),
-                format!("s3://{prefix} --endpoint {}", minio.endpoint()),
-                json!({"url": format!("s3://{prefix}"), "endpoint": minio.endpoint(), "credentials": {"type": "environment"}}),
-            ),
+            Some(client) => {
+                let url = format!("s3://{BUCKET}/{prefix}");
+                let endpoint = client.endpoint().to_owned();
+                (
+                    Bucket::S3 { client, prefix: format!("{prefix}/") },
+                    format!("{url} --endpoint {endpoint}"),
+                    json!({"url": url, "endpoint": endpoint, "credentials": {"type": "environment"}}),
+                )
+            }
         };
         storage["backup"] = true.into();
 
@@ -90,7 +82,12 @@ impl<'a> Lab<'a> {
                 "transaction.state.log.num.partitions": 1,
             },
         });
-        Ok(Self { context, clients, minio, dir, objects, bucket, spec })
+        Ok(Self { context, clients, store, dir, bucket, bucket_words, spec })
+    }
+
+    /// The bucket's files, for a scenario that runs only on [`Store::Directory`].
+    pub(super) fn directory(&self) -> PathBuf {
+        self.dir.join(DIRECTORY)
     }
 
     /// Writes `main.yaml`: a cluster, its topic `orders`, and the documents in `more`.
@@ -115,7 +112,7 @@ impl<'a> Lab<'a> {
 
     pub(super) fn command(&self, words: &str) -> Result<Command> {
         let mut command = Command::new(self.context.cli()?);
-        command.args(words.replace("BUCKET", &self.bucket).split(' ')).current_dir(&self.dir);
+        command.args(words.replace("BUCKET", &self.bucket_words).split(' ')).current_dir(&self.dir);
         command
             .envs([("AWS_ACCESS_KEY_ID", ACCESS_KEY), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)])
             .env_remove("AWS_SESSION_TOKEN");
@@ -136,6 +133,12 @@ impl<'a> Lab<'a> {
         Ok(serde_json::from_str::<Value>(&self.ottla(&format!("{words} -o json"))?)?["items"][0].take())
     }
 
+    /// All items of a command's JSON.
+    pub(super) fn items(&self, words: &str) -> Result<Vec<Value>> {
+        let mut output: Value = serde_json::from_str(&self.ottla(&format!("{words} -o json"))?)?;
+        Ok(serde_json::from_value(output["items"].take())?)
+    }
+
     pub(super) fn exits(&self, words: &str, code: i32, part: &str) -> Result<()> {
         let output = self.run(words)?;
         ensure!(
@@ -145,6 +148,12 @@ impl<'a> Lab<'a> {
             output.text()
         );
         Ok(())
+    }
+
+    /// Requests a point, and returns its name.
+    pub(super) fn create_point(&self, bootstrap: &str) -> Result<String> {
+        let created = self.item(&format!("backups create -b {bootstrap}"))?;
+        Ok(created["point"].as_str().context("no name")?.to_owned())
     }
 
     /// Waits for a point that has everything so far, and returns its name.

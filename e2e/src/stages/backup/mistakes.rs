@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
 use serde_json::json;
 
-use super::lab::{Lab, files};
+use super::lab::Lab;
 use crate::harness::mirror::clients::same;
 use crate::harness::mirror::eventually;
 use crate::harness::up::Up;
@@ -38,7 +38,7 @@ pub(super) fn all(lab: &mut Lab<'_>) -> Result<()> {
     let (original, old) = lose_a_segment(lab, original)?;
 
     // With only the pinned point and the newest left, the brokers sweep at once.
-    let count_before = object_count(lab)?;
+    let count_before = lab.bucket.keys("topics/")?.len();
     let newest = lab.item(&format!("backups create -b {old}"))?["point"].take();
     let listed: serde_json::Value = serde_json::from_str(&lab.ottla("backups list --url BUCKET -o json")?)?;
     for point in listed["items"].as_array().context("no points")? {
@@ -48,7 +48,7 @@ pub(super) fn all(lab: &mut Lab<'_>) -> Result<()> {
         }
     }
     eventually("the sweep", || {
-        ensure!(object_count(lab)? < count_before, "nothing was deleted");
+        ensure!(lab.bucket.keys("topics/")?.len() < count_before, "nothing was deleted");
         Ok(())
     })?;
 
@@ -107,18 +107,10 @@ fn lose_a_segment(lab: &mut Lab<'_>, up: Up) -> Result<(Up, String)> {
     Ok((up, bootstrap))
 }
 
-/// Files come and go while it counts.
-fn object_count(lab: &Lab<'_>) -> Result<usize> {
-    eventually("a listing", || Ok(files(&lab.objects.join("topics"))?.len()))
-}
-
 pub(super) fn commands(lab: &mut Lab<'_>) -> Result<()> {
     lab.spec["config"]["ottla.remote.upload.interval.ms"] = 3_600_000.into();
     let (_original, old) = lab.original(1)?;
-    let has_record = || -> Result<bool> {
-        let objects = files(&lab.objects.join("topics"))?;
-        Ok(objects.values().any(|bytes| String::from_utf8_lossy(bytes).contains("a-line-of-input")))
-    };
+    let has_record = || lab.bucket.keys_with("a-line-of-input").map(|keys| !keys.is_empty());
 
     lab.ottla(&format!("produce orders -p 0 -b {old}"))?;
     lab.ottla(&format!("backups create --pin audit -b {old}"))?;
@@ -131,7 +123,7 @@ pub(super) fn commands(lab: &mut Lab<'_>) -> Result<()> {
     lab.exits(&format!("{delete} --execute"), 1, "ottla backups unpin audit")?;
     lab.ottla(&format!("backups unpin audit -b {old}"))?;
     lab.exits(&delete, 0, "nothing was deleted")?;
-    ensure!(eventually("a listing", has_record)?, "the record has left the bucket before its point");
+    ensure!(has_record()?, "the record has left the bucket before its point");
 
     lab.ottla(&format!("{delete} --execute"))?;
     eventually("the erasure", || {

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
 use serde_json::json;
 
-use super::lab::{Lab, admin, files, metrics};
+use super::lab::{Lab, admin, metrics};
 use crate::harness::mirror::clients::{Record, same};
 use crate::harness::mirror::eventually;
 use crate::harness::up::Up;
@@ -34,7 +34,7 @@ pub(super) fn drill(lab: &mut Lab<'_>) -> Result<()> {
     lab.exits("up --free-ports -f main.yaml --data-dir old --restore", 1, "already has the data")?;
     fs::remove_dir_all(lab.dir.join("old"))?;
 
-    let before = files(&lab.objects)?;
+    let before = lab.bucket.snapshot()?;
     lab.spec["restore"] = json!({});
     lab.write_manifest(1, "")?;
     let (drill, new) = lab.up("-f main.yaml --data-dir new")?;
@@ -57,7 +57,7 @@ pub(super) fn drill(lab: &mut Lab<'_>) -> Result<()> {
     // An owner would upload, and write a point, within this time.
     std::thread::sleep(std::time::Duration::from_secs(2));
     drill.stop(Signal::TERM)?;
-    ensure!(files(&lab.objects)? == before, "the drill has changed the bucket");
+    ensure!(lab.bucket.snapshot()? == before, "the drill has changed the bucket");
     Ok(())
 }
 
@@ -85,16 +85,22 @@ pub(super) fn takeover(lab: &mut Lab<'_>) -> Result<()> {
     lab.next_point(&original)?;
     lab.write_manifest(1, "")?;
     lab.up("-f main.yaml --data-dir new --restore")?.0.stop(Signal::TERM)?;
-    lab.next_point(&original)?;
+    lab.exits("up --free-ports -f main.yaml --data-dir new --restore --take-over", 1, "BucketInUse")?;
+    lab.next_point(&original).context("the drill has ended the original's backup")?;
 
-    let (successor, new) = lab.up("-f main.yaml --data-dir new --restore --take-over")?;
+    // The original has generation 1.
+    let (successor, new) =
+        lab.up("-f main.yaml --data-dir new --restore --take-over --takeover-generation 2")?;
     same(&lab.clients.read(&old, "orders")?, &lab.clients.read(&new, "orders")?)?;
     lab.clients.produce(&new, "orders", 10)?;
     lab.next_point(&successor)?;
     lab.clients.produce(&old, "orders", 50)?;
     eventually("the original's report", || lab.exits(&format!("backups status -b {old}"), 3, OTHER_OWNER))?;
 
-    let (_third, third) = lab.up("--restore BUCKET --take-over")?;
+    // A new cluster is refused like the drill.
+    lab.exits("up --free-ports --restore BUCKET --take-over", 1, "BucketInUse")?;
+    lab.next_point(&successor).context("the refused takeover has ended the successor's backup")?;
+    let (_third, third) = lab.up("--restore BUCKET --take-over --takeover-generation 3")?;
     same(&lab.clients.read(&new, "orders")?, &lab.clients.read(&third, "orders")?)?;
     // A restored cluster that loses the bucket is no drill.
     eventually("the successor's report", || lab.exits(&format!("backups status -b {new}"), 3, OTHER_OWNER))?;

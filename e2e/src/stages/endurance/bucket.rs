@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
-use crate::harness::minio::Object;
+use crate::harness::s3::Object;
 
 pub const RETENTION: Duration = Duration::from_secs(240);
 pub const DELETION_DELAY: Duration = Duration::from_secs(120);

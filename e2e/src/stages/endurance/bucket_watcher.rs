@@ -11,7 +11,7 @@ use anyhow::{Result, anyhow};
 use jiff::Timestamp;
 
 use super::bucket;
-use crate::harness::minio::Client;
+use crate::harness::s3::Client;
 
 const LISTING_INTERVAL: Duration = Duration::from_secs(12);
 
