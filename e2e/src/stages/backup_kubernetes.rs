@@ -1,4 +1,4 @@
-//! The stage `backup-kubernetes`: `docs/runbooks/restore-from-a-bucket.md`, with MinIO on this host.
+//! The stage `backup-kubernetes`: `docs/runbooks/restore-from-a-bucket.md`, with a versioned bucket in MinIO on this host.
 
 mod from_git;
 mod local;
@@ -18,7 +18,7 @@ use super::scenarios::runner;
 use super::tiered_kubernetes::{apply, patch, records, start_minio};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
-use crate::harness::minio::{BUCKET, Minio};
+use crate::harness::minio::Minio;
 use crate::harness::mirror::eventually;
 use crate::harness::process;
 use crate::harness::tally::Tally;
@@ -36,6 +36,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     runner::in_lab(context, Version::selected()?, |lab, checks| {
         super::scenarios::installs(lab)?;
         let minio = &start_minio(lab)?;
+        minio.client().enable_versioning()?;
         let started = Instant::now();
         let [shop, rescue, team, other] =
             ["shop", "rescue", "team", "other"].map(|name| namespace(lab, name));
@@ -239,7 +240,8 @@ fn late_takeover(rescue: &Lab, team: &Lab, minio: &Minio) -> Result<()> {
     ensure!(secret(team, "team.survivor", "password")? == password, "the password has changed");
 
     logs_in(team, "team.survivor")?;
-    patch(shop, MAIN, &json!({"restore": {"takeOver": true}}))?;
+    // The owner, which has generation 2 since its own takeover, still runs. So this one needs a confirmation.
+    patch(shop, MAIN, &json!({"restore": {"takeOver": true}, "remoteStorage": {"takeoverGeneration": 3}}))?;
     shop.wait_reason(MAIN, "Restored", "RestoreComplete")?;
     next_point(shop, MAIN)?;
     rescue.wait_reason(SECOND, "BackupReady", "BucketOwnedByOtherCluster")
@@ -257,9 +259,8 @@ pub(super) fn next_point(lab: &Lab, cluster: &str) -> Result<String> {
 
 /// The key of the first data object of the topic `notes`.
 fn first_object(shop: &Lab, minio: &Minio) -> Result<String> {
-    let folder = format!("main/topics/{}/0", text(&shop.get("kafkatopic/notes")?, "/status/topicId"));
-    let entries = std::fs::read_dir(minio.dir().join(BUCKET).join(&folder))?.flatten();
-    let keys = entries.map(|entry| format!("{folder}/{}", entry.file_name().display()));
+    let folder = format!("main/topics/{}/0/", text(&shop.get("kafkatopic/notes")?, "/status/topicId"));
+    let keys = minio.client().current_versions(&folder)?.into_keys();
     keys.filter(|key| key.ends_with(".data")).min().context("the topic has no object")
 }
 

@@ -108,6 +108,7 @@ fn expose(lab: &Lab) -> Result<()> {
 
 fn backup(lab: &Lab) -> Result<()> {
     let minio = start_minio(lab)?;
+    minio.client().enable_versioning()?;
     let reader = reader_with_credentials(lab)?;
 
     let backup_page = with_bucket(Page::read(lab.context, "operations/back-up.md")?, &minio)?
