@@ -18,10 +18,11 @@ final class TransactionLoad {
     /** A commit time is that of `commitTransaction` alone. A transaction time starts when the transaction was due. */
     record Result(int commits, double seconds, Percentiles commitMs, Percentiles transactionMs) {}
 
-    record Percentiles(double p50, double p99) {
+    record Percentiles(double p50, double p99, double max) {
         static Percentiles of(long[] nanos) {
             Arrays.sort(nanos);
-            return new Percentiles(nanos[nanos.length / 2] / 1e6, nanos[(int) (nanos.length * 99L / 100)] / 1e6);
+            return new Percentiles(nanos[nanos.length / 2] / 1e6, nanos[(int) (nanos.length * 99L / 100)] / 1e6,
+                nanos[nanos.length - 1] / 1e6);
         }
     }
 

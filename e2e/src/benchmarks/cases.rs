@@ -326,7 +326,7 @@ pub const CASES: &[Case] = &[
     Case {
         number: "36e",
         name: "tiered-restore",
-        about: "One broker with 1,000 partitions of 1 MB is replaced, until each has returned its first batch and accepted a new one. The restore takes over tiered partitions on an empty volume. The baseline copies a stopped broker's volume on the same disk, flushes it, and starts on it.",
+        about: "One broker with 1,000 partitions of 1 MB is replaced, until each has returned its first batch and accepted a new one. The restore takes over tiered partitions on an empty volume, with a confirmation, so it does not wait for the former owner. The baseline copies a stopped broker's volume on the same disk, flushes it, and starts on it.",
         run: tiered::restore::run,
     },
     Case {
@@ -340,6 +340,12 @@ pub const CASES: &[Case] = &[
         name: "tiered-replicas",
         about: "Three brokers, with TLS to the producer, between the nodes and to the store: Kafka's Java producer with its defaults writes 1 GB to 16 partitions with replication factor 3, without a bucket, tiered, and with a backup. The CPU time counts until everything is uploaded.",
         run: tiered::replicas::run,
+    },
+    Case {
+        number: "36h",
+        name: "commit-pause",
+        about: "Three brokers with a backup: 16 producers commit 100 transactions a second, each of four 1,024-byte records in 4 partitions, while a recovery point is requested every second. The load runs for five minutes with the pause of commits switched off, and for five with it on.",
+        run: tiered::commit_pause::run,
     },
     Case {
         number: "37",

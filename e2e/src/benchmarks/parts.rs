@@ -49,6 +49,7 @@ const PARTS: [(&str, &[&str]); 10] = [
             "tiered-outage",
             "tiered-restore",
             "topic-restore",
+            "commit-pause",
         ],
     ),
     ("part-share", &["share-groups", "share-groups-record-limit"]),

@@ -2,6 +2,7 @@
 //!
 //! Both check their retention twice a second.
 
+pub mod commit_pause;
 mod plain;
 pub mod reads;
 pub mod replicas;

@@ -32,19 +32,19 @@ const PARTITION_COUNT: i32 = 4;
 /// A load that ends after `millis` or after `commits` transactions, whichever comes first.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Plan {
-    producers: u32,
-    records_each: u32,
+pub struct Plan {
+    pub producers: u32,
+    pub records_each: u32,
     /// Transactions per second of all producers together, or 0 for as many as possible.
-    per_second: u32,
-    millis: u64,
-    commits: u64,
+    pub per_second: u32,
+    pub millis: u64,
+    pub commits: u64,
 }
 
 const UNLIMITED: u64 = i64::MAX as u64;
 const SMALL: Plan =
     Plan { producers: 16, records_each: 4, per_second: 0, millis: 10_000, commits: UNLIMITED };
-const PACED: Plan = Plan { per_second: 200, ..SMALL };
+pub const PACED: Plan = Plan { per_second: 200, ..SMALL };
 const LARGE: Plan = Plan { producers: 1, records_each: 5000, per_second: 0, millis: UNLIMITED, commits: 100 };
 /// A minute of the three loads.
 const WARM_UP: [Plan; 3] = [
@@ -55,17 +55,18 @@ const WARM_UP: [Plan; 3] = [
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct DriverReport {
+pub struct DriverReport {
     commits: f64,
     seconds: f64,
-    commit_ms: Percentiles,
-    transaction_ms: Percentiles,
+    pub commit_ms: Percentiles,
+    pub transaction_ms: Percentiles,
 }
 
 #[derive(Debug, Deserialize)]
-struct Percentiles {
-    p50: f64,
-    p99: f64,
+pub struct Percentiles {
+    pub p50: f64,
+    pub p99: f64,
+    pub max: f64,
 }
 
 /// Small transactions back to back, the same at a fixed rate, and large ones. Fails unless a `read_committed` consumer

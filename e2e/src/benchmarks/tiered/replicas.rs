@@ -68,7 +68,7 @@ fn cpu_seconds_per_gigabyte(context: &Context, scale: Scale, uploads: Uploads) -
         match uploads {
             Uploads::None => Ok(()),
             Uploads::Tiered => upload_rest(&cluster, topic, record_count),
-            Uploads::Backup => take_recovery_point(&cluster),
+            Uploads::Backup => take_recovery_point(&cluster).map(drop),
         }
     };
 
@@ -110,7 +110,7 @@ fn start_cluster(context: &Context, network: Network, minio: &Minio, uploads: Up
     for topic in [WARM_UP, TOPIC] {
         cluster.create_topic(topic, PARTITION_COUNT)?;
         if uploads == Uploads::Tiered {
-            set_config(&cluster, topic, TIERED)?;
+            set_config(&cluster, ConfigResource::topic(topic), TIERED)?;
         }
     }
     cluster.wait_until_in_sync()?;
@@ -123,7 +123,7 @@ fn producer_plan(cluster: &Cluster, record_count: u64) -> events::Plan {
 }
 
 fn upload_rest(cluster: &Cluster, topic: &str, record_count: u64) -> Result<()> {
-    set_config(cluster, topic, SHORT_INTERVAL)?;
+    set_config(cluster, ConfigResource::topic(topic), SHORT_INTERVAL)?;
 
     // Each partition reports the offset of its last uploaded record.
     let complete_sum = record_count.cast_signed() - i64::from(PARTITION_COUNT);
@@ -134,7 +134,8 @@ fn upload_rest(cluster: &Cluster, topic: &str, record_count: u64) -> Result<()> 
     })
 }
 
-fn take_recovery_point(cluster: &Cluster) -> Result<()> {
+/// Requests a point, waits until it is complete, and returns its name.
+pub(super) fn take_recovery_point(cluster: &Cluster) -> Result<String> {
     let request = cluster.with_client(|client| async move { Ok(client.request_recovery_point().await?) })?;
 
     process::wait_for_slowly("a recovery point", LIMIT, || {
@@ -142,13 +143,17 @@ fn take_recovery_point(cluster: &Cluster) -> Result<()> {
             Ok(client.describe_remote_storage_of_all(RemoteSelection::None).await?)
         })?;
         let recovery = Recovery::from_responses(responses.iter().flat_map(|(_, response)| response));
-        Ok(recovery.filter(|recovery| request.point_in(&recovery.backup).is_some()).map(drop))
+        Ok(recovery.and_then(|recovery| Some(request.point_in(&recovery.backup)?.name.clone())))
     })
 }
 
-fn set_config(cluster: &Cluster, topic: &str, (key, value): (&str, &str)) -> Result<()> {
+pub(super) fn set_config(
+    cluster: &Cluster,
+    resource: ConfigResource,
+    (key, value): (&str, &str),
+) -> Result<()> {
     let change = AlterConfig { name: key.to_owned(), op: AlterConfigOp::Set, value: Some(value.to_owned()) };
-    let changes = [(ConfigResource::topic(topic), vec![change])].into();
+    let changes = [(resource, vec![change])].into();
     cluster.with_client(|client| async move {
         let mut outcomes = client.incremental_alter_configs(&changes, /* validate_only */ false).await;
         Ok(outcomes.pop().context("no outcome")?.1?)

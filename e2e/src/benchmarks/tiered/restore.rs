@@ -42,8 +42,13 @@ pub fn run(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> 
         original.kill()?.remove()?;
 
         let started = Instant::now();
-        let restored =
-            store.broker(&[BACKUP, ("ottla.restore.point", "latest"), ("ottla.restore.takeover", "true")])?;
+        let restored = store.broker(&[
+            BACKUP,
+            ("ottla.restore.point", "latest"),
+            ("ottla.restore.takeover", "true"),
+            // Unconfirmed, the takeover would first wait a fixed time for a reply from the original.
+            ("ottla.remote.takeover.generation", "2"),
+        ])?;
         wait_for("the restore", &restored, |it| it.restore.is_some() && it.restoring().is_none())?;
         readings.push(reading(
             "restore from the bucket, until it is complete",
