@@ -185,7 +185,7 @@ pub fn detecting_test(mistake: Mistake) -> Test {
         Mistake::HeadIsWrittenUnconditionally =>
             Node.test("tiered::races::a_late_write_of_a_former_leader_does_not_replace_the_head"),
         Mistake::UploadPassesTheStableOffset =>
-            Node.test("tiered::losses::an_empty_disk_waits_for_the_bucket_and_gets_its_records_and_outcomes"),
+            Node.test("tiered::transactions::no_restore_or_recovery_commits_a_transaction_whose_end_it_lacks"),
         Mistake::ObjectsAreDeletedBeforeTheHeadWrite =>
             Node.test("tiered::races::an_expired_object_stays_until_a_head_without_it_is_written"),
         Mistake::LocalRetentionIgnoresTheBucket =>
@@ -193,7 +193,7 @@ pub fn detecting_test(mistake: Mistake) -> Test {
         Mistake::DownloadsAreNotVerified =>
             Node.test("tiered::reads::a_missing_or_corrupt_object_is_an_error_until_it_is_restored"),
         Mistake::RemoteReadsOmitAborts =>
-            Node.test("tiered::losses::an_empty_disk_waits_for_the_bucket_and_gets_its_records_and_outcomes"),
+            Node.test("tiered::transactions::an_exact_restore_aborts_what_was_open_at_the_cut"),
         Mistake::NewReplicaForgetsProducers =>
             Node.test("tiered::losses::a_new_replica_copies_nothing_uploaded_and_knows_the_producers"),
         Mistake::CompactedBatchesAreAppendedToTheBackup =>

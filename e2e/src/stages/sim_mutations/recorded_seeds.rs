@@ -30,7 +30,7 @@ enum Bug {
 }
 
 const RECORDED_SEEDS: &[RecordedSeed] = &[
-    RecordedSeed { bug: Bug::Planted("no-flush"), seed: 6, failures: &["lost: ", "order: "] },
+    RecordedSeed { bug: Bug::Planted("no-flush"), seed: 20, failures: &["lost: ", "order: "] },
     RecordedSeed {
         bug: Bug::Planted("lost-records"),
         seed: 4,
@@ -38,10 +38,10 @@ const RECORDED_SEEDS: &[RecordedSeed] = &[
     },
     RecordedSeed {
         bug: Bug::Planted("lost-commits"),
-        seed: 0,
+        seed: 2,
         failures: &["committed offset: ", "lost: __consumer_offsets"],
     },
-    RecordedSeed { bug: Bug::Planted("blind-retry"), seed: 0, failures: &["duplicate: "] },
+    RecordedSeed { bug: Bug::Planted("blind-retry"), seed: 1, failures: &["duplicate: "] },
     // The invariant checker detects `lost-commits` before any client does; only clients can detect this loss.
     RecordedSeed {
         bug: Bug::Injected(Mistake::OneRecordOfEachBatchIsLoaded),
@@ -63,7 +63,7 @@ const RECORDED_SEEDS: &[RecordedSeed] = &[
         seed: 0,
         failures: &["order: ", "duplicate: "],
     },
-    RecordedSeed { bug: Bug::Injected(Mistake::GenerationDoesNotGrow), seed: 2, failures: &["two owners: "] },
+    RecordedSeed { bug: Bug::Injected(Mistake::GenerationDoesNotGrow), seed: 0, failures: &["two owners: "] },
     RecordedSeed {
         bug: Bug::Injected(Mistake::HeadForgetsItsManifests),
         seed: 1,
