@@ -68,7 +68,11 @@ pub fn run(context: &Context) -> Result<Tally> {
         let examples =
             process::run(PROGRAM, Command::new(&program).args(["histories", "--examples"]), LIMIT)?;
         let failure = process::tail(&examples.text(), EXAMPLE_LINES_MAX);
-        checks.that("each open finding still has its example, and no fixed one is back", examples.status.success(), failure);
+        checks.that(
+            "each open finding still has its example, and no fixed one is back",
+            examples.status.success(),
+            failure,
+        );
     }
     Ok(checks.tally())
 }

@@ -58,6 +58,8 @@ const UNSEARCHED_MISTAKES: &[Mistake] = &[
     Mistake::EmptiedFolderIsAnUnfinishedPoint,
     Mistake::MarksOfEarlierOwnersAreIgnored,
     Mistake::ExpiryTrustsTheWallClock,
+    Mistake::HoldJudgesByNewestTimestamp,
+    Mistake::HoldEndsByAgeAtRestore,
     Mistake::HeadIsNotRebuilt,
     Mistake::LogFollowsAnotherOwnersStart,
 ];
