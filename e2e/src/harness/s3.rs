@@ -16,6 +16,8 @@ pub const BUCKET: &str = "records";
 
 pub(super) const UNSIGNED: &str = "x-amz-content-sha256: UNSIGNED-PAYLOAD";
 const LIMIT: Duration = Duration::from_secs(120);
+/// Bounds the length of a command line.
+const REQUESTS_PER_CURL: usize = 500;
 
 /// It does not borrow the server, so one thread can use it while another restarts the server.
 pub struct Client {
@@ -28,6 +30,14 @@ pub struct Object {
     pub key: String,
     pub size: u64,
     pub modified: jiff::Timestamp,
+}
+
+/// An entry of a listing of versions.
+struct Version {
+    key: String,
+    id: String,
+    is_latest: bool,
+    is_delete_marker: bool,
 }
 
 impl Client {
@@ -61,20 +71,46 @@ impl Client {
     ///
     /// This lists all versions, because SeaweedFS's [listing of objects](Client::list) can lack some.
     pub fn current_versions(&self, prefix: &str) -> Result<BTreeMap<String, String>> {
-        let mut current = BTreeMap::new();
+        let versions = self.versions(prefix)?.into_iter();
+        let current = versions.filter(|version| version.is_latest && !version.is_delete_marker);
+        Ok(current.map(|version| (version.key, version.id)).collect())
+    }
+
+    /// Removes the noncurrent versions and the delete markers under a prefix of [`BUCKET`], as a lifecycle rule does.
+    pub fn remove_old_versions(&self, prefix: &str) -> Result<()> {
+        let mut old = self.versions(prefix)?;
+        old.retain(|version| !version.is_latest || version.is_delete_marker);
+        // A version would become current again if its marker were removed first.
+        old.sort_by_key(|version| version.is_delete_marker);
+
+        let path = |version: &Version| format!("{BUCKET}/{}?versionId={}", version.key, encoded(&version.id));
+        for batch in old.chunks(REQUESTS_PER_CURL) {
+            let more: Vec<String> =
+                batch[1..].iter().map(|it| format!("{}/{}", self.endpoint, path(it))).collect();
+            let mut arguments = vec!["--fail-early", "-X", "DELETE", "-H", UNSIGNED];
+            arguments.extend(more.iter().map(String::as_str));
+            self.request("s3", &path(&batch[0]), &arguments)?;
+        }
+        Ok(())
+    }
+
+    fn versions(&self, prefix: &str) -> Result<Vec<Version>> {
+        let mut versions = Vec::new();
         let mut query = format!("prefix={}&versions=", encoded(prefix));
         loop {
             let page = self.request("s3", &format!("{BUCKET}?{query}"), &["-H", UNSIGNED])?;
-            for version in page.split("<Version>").skip(1) {
-                if element(version, "IsLatest")? == "true" {
-                    current.insert(
-                        element(version, "Key")?.to_owned(),
-                        element(version, "VersionId")?.to_owned(),
-                    );
+            for (tag, is_delete_marker) in [("<Version>", false), ("<DeleteMarker>", true)] {
+                for entry in page.split(tag).skip(1) {
+                    versions.push(Version {
+                        key: element(entry, "Key")?.to_owned(),
+                        id: element(entry, "VersionId")?.to_owned(),
+                        is_latest: element(entry, "IsLatest")? == "true",
+                        is_delete_marker,
+                    });
                 }
             }
             if element(&page, "IsTruncated")? == "false" {
-                return Ok(current);
+                return Ok(versions);
             }
 
             query = format!(

@@ -11,7 +11,7 @@ use rustix::process::Signal;
 use super::bucket::Bucket;
 use super::lab::Lab;
 use crate::harness::mirror::clients::same;
-use crate::harness::mirror::eventually_within;
+use crate::harness::mirror::{eventually, eventually_within};
 use crate::harness::up::Up;
 
 /// The value of the record in partition 0 of `orders`, which `DeleteRecords` deletes.
@@ -22,7 +22,7 @@ const KEPT_RECORD: &str = "a-record-that-is-kept";
 const DELETED_TOPICS_RECORD: &str = "a-record-of-a-deleted-topic";
 
 /// Points expire, and partitions are swept, once a minute each.
-const EXPIRY_LIMIT: Duration = Duration::from_secs(360);
+const TIMERS_LIMIT: Duration = Duration::from_secs(360);
 /// More than the names that SeaweedFS reads for one page of a listing.
 const DELETE_MARKER_COUNT: usize = 1100;
 
@@ -33,7 +33,7 @@ pub(super) fn expiry(lab: &mut Lab<'_>) -> Result<()> {
     let point = back_up_records(lab, &cluster)?;
     lab.ottla(&format!("topics delete-records orders:0 --all --execute -b {bootstrap}"))?;
 
-    eventually_within("the point to expire with its records", EXPIRY_LIMIT, || {
+    eventually_within("the point to expire with its records", TIMERS_LIMIT, || {
         // Searching is much work for the store, and other scenarios run meanwhile.
         std::thread::sleep(Duration::from_secs(2));
         let parts = lab.bucket.keys(&format!("points/{point}/"))?;
@@ -50,7 +50,12 @@ pub(super) fn erasure(lab: &mut Lab<'_>) -> Result<()> {
     lab.spec["config"]["ottla.remote.upload.interval.ms"] = 3_600_000.into();
     let (cluster, bootstrap) = lab.original(1)?;
     back_up_records(lab, &cluster)?;
-    erase(lab, &bootstrap)
+    delete_records_and_topic(lab, &bootstrap)?;
+    lab.ottla(&format!("backups delete --before now --execute --wait -b {bootstrap}"))?;
+
+    // The command has reported the end of the erasure, so nothing may take longer.
+    are_erased(lab)?;
+    has_the_rest(lab)
 }
 
 pub(super) fn short_listing(lab: &mut Lab<'_>) -> Result<()> {
@@ -71,7 +76,7 @@ pub(super) fn short_listing(lab: &mut Lab<'_>) -> Result<()> {
     same(&expected, &lab.read(&bootstrap, &["restored", "people"])?).context("the restored topic")?;
     lab.ottla(&format!("topics delete restored --yes -b {bootstrap}"))?;
 
-    erase(lab, &bootstrap)
+    erase_hidden_objects(lab, &bootstrap)
 }
 
 /// Writes the three records, and returns the name of a point that has them.
@@ -94,16 +99,43 @@ fn back_up_records(lab: &Lab<'_>, cluster: &Up) -> Result<String> {
     Ok(point)
 }
 
-/// Follows "Erase records" of `docs/operations/manage-a-bucket.md`.
-fn erase(lab: &Lab<'_>, bootstrap: &str) -> Result<()> {
+/// The first step of "Erase records" in `docs/operations/manage-a-bucket.md`.
+fn delete_records_and_topic(lab: &Lab<'_>, bootstrap: &str) -> Result<()> {
     lab.ottla(&format!("topics delete-records orders:0 --all --execute -b {bootstrap}"))?;
-    lab.ottla(&format!("topics delete people --yes -b {bootstrap}"))?;
-    lab.ottla(&format!("backups delete --before now --execute --wait -b {bootstrap}"))?;
+    lab.ottla(&format!("topics delete people --yes -b {bootstrap}")).map(drop)
+}
 
-    // The command has reported the end of the erasure, so nothing may take longer.
-    is_gone(lab, DELETED_RECORD)?;
-    is_gone(lab, DELETED_TOPICS_RECORD)?;
+/// The records leave at once. But a hidden folder may have more, so the erasure ends only when the store lists it again.
+fn erase_hidden_objects(lab: &Lab<'_>, bootstrap: &str) -> Result<()> {
+    delete_records_and_topic(lab, bootstrap)?;
+    lab.ottla(&format!("backups delete --before now --execute -b {bootstrap}"))?;
+    eventually("the records to be erased", || are_erased(lab))?;
+
+    let erasure =
+        || Ok::<_, anyhow::Error>(lab.item(&format!("backups status -b {bootstrap}"))?["erasure"].take());
+    eventually("the erasure to name the hidden partition", || {
+        let erasure = erasure()?;
+        ensure!(
+            erasure["state"] == "Running" && erasure["remaining"].to_string().contains("orders-0"),
+            "{erasure}"
+        );
+        Ok(())
+    })?;
+
+    let Bucket::S3 { client, prefix } = &lab.bucket else { bail!("the scenario needs an S3 store") };
+    client.remove_old_versions(&format!("{prefix}topics/"))?;
+    eventually_within("the end of the erasure", TIMERS_LIMIT, || {
+        let erasure = erasure()?;
+        ensure!(erasure["state"] == "Complete", "{erasure}");
+        Ok(())
+    })?;
+    are_erased(lab)?;
     has_the_rest(lab)
+}
+
+fn are_erased(lab: &Lab<'_>) -> Result<()> {
+    is_gone(lab, DELETED_RECORD)?;
+    is_gone(lab, DELETED_TOPICS_RECORD)
 }
 
 fn is_gone(lab: &Lab<'_>, record: &str) -> Result<()> {
