@@ -117,6 +117,9 @@ pub struct FolderSweep {
     fingerprint: Option<u64>,
     has_manifests: bool,
     has_outdated_manifests: bool,
+    /// The log start of the current head; `None` for a deleted topic.
+    log_start: Option<Offset>,
+    has_deleted_records: bool,
     is_listing_incomplete: bool,
 }
 
@@ -132,6 +135,8 @@ pub struct SweepOutcome {
     pub has_manifests: bool,
     /// Whether it has kept more than the head references, so that a later sweep may find garbage although the head is the same.
     pub has_kept_more: bool,
+    /// Whether a needed manifest has records from before the head's log start.
+    pub has_deleted_records: bool,
     /// Whether a needed manifest or page could not be read.
     pub has_unread: bool,
     /// Whether an object exists that the listing lacks. There may then be more garbage.
@@ -175,6 +180,8 @@ impl FolderSweep {
             notes: listing.notes,
             fingerprint: head.map(Head::fingerprint),
             has_outdated_manifests: false,
+            log_start: head.map(|head| head.log_start),
+            has_deleted_records: false,
             is_listing_incomplete: false,
         };
         if let Some(head) = head {
@@ -196,6 +203,8 @@ impl FolderSweep {
             self.unread_manifests.remove(name);
         }
         self.has_outdated_manifests |= Some(manifest.fingerprint()) != self.fingerprint;
+        self.has_deleted_records |=
+            manifest.entries().next().is_some() && Some(manifest.log_start) < self.log_start;
         self.keep_referenced(manifest);
     }
 
@@ -281,6 +290,7 @@ impl FolderSweep {
             garbage: keys.map(Garbage).collect(),
             has_manifests: self.has_manifests,
             has_kept_more: self.has_outdated_manifests || has_unread,
+            has_deleted_records: self.has_deleted_records,
             has_unread,
             is_listing_incomplete: self.is_listing_incomplete,
         }

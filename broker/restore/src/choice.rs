@@ -58,18 +58,19 @@ impl Reader<'_> {
         newest.map(|(_, point)| point).transpose()
     }
 
-    /// How many of the `names` precede the first point that was begun at or after the time of a choice.
+    /// How many of the `names` are certainly those of points that were begun before the time of a choice. Of a point with a
+    /// time in the future, only a later point can show that.
     pub async fn count_before(self, names: &[String], choice: &PointChoice) -> Result<usize, RemoteError> {
         assert!(choice.is_time(), "only a time has points before it");
         let mut count = names.partition_point(|name| choice.allows(name));
 
         for (position, name) in names.iter().enumerate().skip(count) {
             let Some(point) = unless_corrupt(self.point(name).await)? else { continue };
-            let is_before = choice.allows(&remote::point_name(point.time, None, 0));
-            if !is_before && !is_in_future(point.time, self.store.now()) {
+            if choice.allows(&remote::point_name(point.time, None, 0)) {
+                count = position + 1;
+            } else if !is_in_future(point.time, self.store.now()) {
                 break;
             }
-            count = position + 1;
         }
         Ok(count)
     }

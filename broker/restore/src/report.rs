@@ -12,7 +12,7 @@ use wire::restore_topic_response::{PlannedAbort, PlannedPartition, TopicRestoreP
 
 use crate::{PartitionPlan, Reader, RestorePlan, TopicPlan};
 
-const UNAVAILABLE: &str = "it was unavailable or behind at the recovery point";
+const UNAVAILABLE: &str = "it was unavailable, behind or in a long transaction at the recovery point";
 const TRUNCATED: &str = "the original cluster truncated it after the recovery point";
 
 impl RestorePlan {

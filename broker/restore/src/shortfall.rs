@@ -40,7 +40,7 @@ impl RestorePlan {
         };
         let sentences = [
             sentence(
-                "these partitions were unavailable or behind at the recovery point, so they may end before or after it",
+                "these partitions were unavailable, behind or in a long transaction at the recovery point, so they may end before or after it",
                 &unavailable,
             ),
             (truncated_count > 0).then(|| truncation_warning(truncated_count)),

@@ -67,12 +67,12 @@ impl<E: Env> Backup<E> {
 
         let mut failure_count = 0;
         loop {
-            env::timeout(
-                &self.node.env,
-                self.remote.context.config.check_interval,
-                self.has_deletions.notified(),
-            )
-            .await;
+            // Nothing notifies a coordinator of an erasure that its predecessor has begun.
+            let interval = self.remote.context.config.check_interval;
+            let is_awaited = self.erasing().is_some() && failure_count == 0;
+            let pause = if is_awaited { interval.min(super::DUTY_INTERVAL) } else { interval };
+            env::timeout(&self.node.env, pause, self.has_deletions.notified()).await;
+
             if let Err(problem) = self.store_clock().await {
                 tracing::debug!(error = problem.detail, "failed to store the backup's clock; retrying");
             }

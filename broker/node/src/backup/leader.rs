@@ -183,7 +183,7 @@ impl<E: Env> Backup<E> {
         CheckedBackupPartition { cleaned_end_offset: log.cleaned_end().0, ..result }
     }
 
-    /// A result that is done may still have a detail, about deleted records that the log's own objects have.
+    /// A result that is done may still have a detail, about deleted records that points or the log's own objects have.
     fn check_erased(
         &self,
         partition: &Partition<E>,
@@ -197,9 +197,12 @@ impl<E: Env> Backup<E> {
 
         let checked = self.remote.collector.check_erasure(partition, log, erased);
         let is_done = checked.is_ok();
-        let detail = checked
-            .err()
-            .or_else(|| self.remote.uploads.deleted_records_cause(partition, log).map(str::to_owned));
+        let detail = match checked {
+            Ok(in_points) => in_points
+                .or_else(|| self.remote.uploads.deleted_records_cause(partition, log))
+                .map(str::to_owned),
+            Err(cause) => Some(cause),
+        };
         CheckedBackupPartition {
             is_done,
             obstacle: Obstacle::Erasure as i8,

@@ -144,8 +144,11 @@ impl<E: Env> Backup<E> {
         let mut due = Vec::new();
 
         for id in image.retention_holds() {
-            // The start of a hold of 0.4.0 is unknown. Counted from now, it cannot end early.
-            let stored_start = image.retention_hold_start(id);
+            // The start of a hold of 0.4.0 is unknown, and so is one from a clock that was ahead. Counted from now, it cannot
+            // end early.
+            let stored_start = image
+                .retention_hold_start(id)
+                .filter(|start| !remote::is_in_future(*start, self.hold_start(image)));
             let since = stored_start.unwrap_or_else(|| self.hold_start(image));
             let Some(subject) = self.subject(image, id, since) else {
                 ended.push(id);

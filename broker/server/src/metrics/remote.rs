@@ -19,12 +19,15 @@ pub(super) fn write(text: &mut Text, view: &NodeView, metrics: &RemoteMetrics) {
     counter("ottla_remote_errors_total", "Requests to the bucket that failed.", |it| it.errors.get());
     counter("ottla_remote_bytes_total", "Bytes written to or read from the bucket.", |it| it.bytes.get());
 
-    // A drill uploads nothing, and is meant not to own the bucket.
     let help = "Objects and recovery points that exist although a listing of the bucket has lacked them.";
     text.counter("ottla_remote_unlisted_objects_total", help).sample(&[], metrics.unlisted_objects.get());
-    write_commit_pauses(text, &metrics.commit_pauses);
 
+    // A drill uploads nothing, and is meant not to own the bucket.
     let is_drill = super::backup::is_drill(view);
+    if !is_drill {
+        write_commit_pauses(text, &metrics.commit_pauses);
+    }
+
     let mut topics: BTreeMap<&str, Vec<&RemoteView>> = BTreeMap::new();
     for (partition, replica) in replicas.iter().filter(|(_, replica)| replica.is_leader && !is_drill) {
         topics.entry(&partition.topic).or_default().push(replica);

@@ -34,6 +34,14 @@ impl<E: Env> Backup<E> {
             Ok(Some(finding)) => finding,
             Err(error) => Finding::in_part(error)?,
         };
+
+        // Another owner of the bucket may have unpinned and deleted the point. Reading the pins updates their copy.
+        if known.is_none() {
+            let _catalog = self.catalog.lock().await;
+            if let Err(problem) = self.pins().await {
+                tracing::debug!(error = problem.detail, "failed to read the pins; using their copy");
+            }
+        }
         if known.is_none() && self.copied_pins().keeps(&point) {
             tracing::error!(
                 point,

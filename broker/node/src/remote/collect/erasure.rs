@@ -14,6 +14,7 @@ use crate::remote::{RemoteError, RemoteOwner};
 
 const SWEEPING: &str = "its leader is looking for the objects to delete";
 const DELETING: &str = "its leader is deleting objects";
+const KEPT_BY_POINTS: &str = "remaining recovery points have records that were deleted after them";
 
 /// How far a leader is with one erasure.
 pub(super) struct ErasureCheck {
@@ -45,16 +46,16 @@ impl ErasureCheck {
 }
 
 impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
-    /// Handles one poll. The error says why the partition is not done.
+    /// Handles one poll. Returns what points still have of deleted records. The error says why the partition is not done.
     pub(crate) fn check_erasure(
         &self,
         partition: &P,
         log: &Log<E>,
         erased: TimestampMs,
-    ) -> Result<(), String> {
+    ) -> Result<Option<&'static str>, String> {
         let state = partition.remote();
         if !log.config().is_in_bucket() && !self.ownership.is_stored_topic(partition.key().0) {
-            return Ok(());
+            return Ok(None);
         }
         // A sweep with older metadata would use an older reading of the points.
         if self.context.erased_time() != Some(erased) {
@@ -85,7 +86,9 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
         let is_confirmed = last.deletion.is_none() || check.sweep_count > 1;
         let cause = match waiting_cause(last.leftover) {
             Some(cause) => cause,
-            None if is_confirmed => return Ok(()),
+            None if is_confirmed => {
+                return Ok((last.leftover == Leftover::DeletedRecords).then_some(KEPT_BY_POINTS));
+            }
             None => SWEEPING.to_owned(),
         };
 
@@ -130,7 +133,7 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
 /// `None` if a sweep has left only what remaining points or the log need.
 fn waiting_cause(leftover: Leftover) -> Option<String> {
     let cause = match leftover {
-        Leftover::Nothing | Leftover::PointObjects => return None,
+        Leftover::Nothing | Leftover::PointObjects | Leftover::DeletedRecords => return None,
         Leftover::Garbage => DELETING,
         Leftover::Protected(until) => {
             let time = until.utc_text();
@@ -139,7 +142,7 @@ fn waiting_cause(leftover: Leftover) -> Option<String> {
             ));
         }
         Leftover::NeededHead => {
-            "it is no longer backed up, but a restore of a remaining point may still need its objects"
+            "it is no longer backed up, and its objects stay for the remaining points until those expire; delete them too"
         }
         Leftover::Unreadable => {
             "a remaining point has an unreadable manifest or page, which keeps all older objects; find it with `ottla \

@@ -128,7 +128,10 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
         let (stored, version) = match self.store.get(keys::POINT_INDEX, PointIndex::decode).await {
             Ok(found) => found.map(|(index, version, _)| (index, version)).unzip(),
             Err(error) if error.kind == RemoteErrorKind::Missing => {
-                tracing::warn!(%error, "the index of the recovery points is corrupt; writing it again from the listing");
+                tracing::warn!(
+                    object = keys::POINT_INDEX,
+                    "the index of the recovery points is corrupt; writing it again from the listing"
+                );
                 let corrupt = self.store.get(keys::POINT_INDEX, |_| Ok::<_, String>(())).await?;
                 (None, corrupt.map(|(_, version, _)| version))
             }

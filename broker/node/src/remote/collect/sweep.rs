@@ -365,6 +365,8 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
             Leftover::Unlisted
         } else if outcome.has_unread {
             Leftover::Unreadable
+        } else if outcome.has_deleted_records {
+            Leftover::DeletedRecords
         } else if outcome.has_kept_more {
             Leftover::PointObjects
         } else {
@@ -440,7 +442,11 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
         let last_point = image.backup_value(BackupKey::PointTime).map(TimestampMs);
         let has_ended = last_point.is_some_and(|time| self.context.has_delay_passed(time));
         if !self.context.node.configs(&image).has_backup() && !has_ended {
-            return Ok(true);
+            // The folders of deleted points stay until their erasure has ended, which must not wait for them.
+            return match self.reads.reader().newest_complete(&names).await {
+                Err(error) if error.is_corruption() => Ok(true),
+                newest => Ok(newest?.is_some()),
+            };
         }
 
         Ok(self.shared_points(writer.partition, Some(names)).await?.needs_head(writer.partition.key()))
@@ -472,6 +478,8 @@ pub(super) enum Leftover {
     Nothing,
     /// Objects that recovery points reference.
     PointObjects,
+    /// The same, and the log has deleted some of their records.
+    DeletedRecords,
     /// The head of a topic that is no longer uploaded, which a restore may still use.
     NeededHead,
     /// All objects until this time, because the head was truncated.

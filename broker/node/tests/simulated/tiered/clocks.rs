@@ -71,6 +71,21 @@ fn the_names_after_a_clock_that_was_ahead_hide_no_point() {
     });
 }
 
+#[test]
+fn a_point_from_a_clock_that_was_ahead_is_not_deleted_as_one_before_an_earlier_time() {
+    with_backup(async |cluster| {
+        cluster.keep_points().await;
+        cluster.write(0..10).await;
+        let earlier = cluster.requested_point().await;
+        let second = cluster.whole_second().await;
+        cluster.run_briefly_with_clocks(2 * HOUR_MS).await;
+        cluster.requested_point().await;
+
+        let deleted = cluster.client.delete_recovery_points(&second).await.unwrap();
+        assert_eq!(deleted.last(), Some(&earlier));
+    });
+}
+
 /// The point with the wrong time seems to follow the restore's time, and is really before it.
 #[test]
 fn a_restore_to_a_time_does_not_end_at_a_point_from_a_clock_that_was_ahead() {

@@ -225,3 +225,19 @@ fn an_erasure_names_what_it_waits_for_and_what_remains() {
         cluster.until(async || cluster.point_objects().iter().all(is_complete)).await;
     });
 }
+
+#[test]
+fn an_erasure_names_the_deleted_records_that_a_remaining_point_has() {
+    with_backup(async |cluster| {
+        cluster.write_points_only_on_request().await;
+        cluster.write(0..10).await;
+        let first = cluster.requested_point().await;
+        cluster.requested_point().await;
+        cluster.delete_all_records().await;
+        cluster.requested_point().await;
+
+        cluster.client.delete_recovery_points(&first).await.unwrap();
+        let remainders = cluster.await_erasure().await.join("\n");
+        assert!(remainders.contains("numbers-0: remaining recovery points have records"), "{remainders}");
+    });
+}

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use clap::Args;
-use client::Client;
+use client::{Client, Erasure};
 use env::{Env, machine::Machine};
 use model::TimestampMs;
 use remote::PointChoice;
@@ -64,50 +64,98 @@ fn parse_one(text: &str) -> Result<PointChoice, &'static str> {
 }
 
 pub(super) async fn run(env: Machine, args: Delete) -> CommandResult {
-    let cutoff = args.before.as_deref().map(|text| read_cutoff(text, env.wall_clock())).transpose()?;
+    let mut cutoff = args.before.as_deref().map(|text| read_cutoff(text, env.wall_clock())).transpose()?;
     let client = args.connect.client(env)?;
-    let selection = match cutoff {
-        Some(cutoff) => format_time(cutoff).replace(".000Z", "Z"),
+    let mut selection = match cutoff {
+        Some(cutoff) => whole_seconds(cutoff),
         None => find_name(&client, args.point.expect("either a point or a time is required")).await?,
     };
 
     let mut names = client.deletable_recovery_points(&selection).await.map_err(failure)?;
+    let mut undated = if cutoff.is_some() { undated_points(&client, &names).await? } else { Vec::new() };
+    let includes_undated = args.before.as_deref() == Some("now") && !undated.is_empty();
+
     let mut earlier_erasure = None;
     if args.wait {
         earlier_erasure = backup_state(&client).await?.erasure.map(|erasure| erasure.time);
     }
     if args.execute {
+        // The brokers count those as earlier only if a point with a right time follows them before the cutoff.
+        if includes_undated && backup_state(&client).await?.is_enabled {
+            write_point(&client, args.timeout).await?;
+            let later = rounded_up(TimestampMs(client.env().wall_clock().0 + 1));
+            selection = whole_seconds(later);
+            cutoff = Some(later);
+        }
         if let Some(cutoff) = cutoff {
             require_point_after(&client, cutoff, args.timeout).await?;
         }
         names = client.delete_recovery_points(&selection).await.map_err(failure)?;
+        undated.retain(|name| !names.contains(name));
+    } else if includes_undated {
+        names.append(&mut undated);
     }
 
-    let state = if args.execute { "Deleted" } else { "Selected" };
+    let count = counted(names.len(), "recovery point");
+    if !undated.is_empty() {
+        note(&format!(
+            "warning: these points stay, because a wrong clock has given them times in the future: {}; delete them by name",
+            restore::listed(&undated)
+        ));
+    }
+    if !args.execute {
+        output::print(&view(&names, "Selected"), args.output)?;
+        note(&format!("nothing was deleted; add --execute to delete {count}"));
+        return Ok(0);
+    }
+
+    let deleted = view(&names, "Deleted");
+    let progress =
+        format!("deleted {count}; the brokers now delete the objects that no other point and no log needs");
+    if !args.wait {
+        output::print(&deleted, args.output)?;
+        note(&progress);
+        note("'ottla backups status' shows when they have finished, and what remains");
+        return Ok(0);
+    }
+
+    note(&progress);
+    let awaited = await_erasure(&client, earlier_erasure, args.timeout).await;
+    // The points are deleted even if the wait has failed.
+    let erasure = awaited.as_ref().ok().map(admin::backup::erasure_json);
+    output::print_with(&deleted, args.output, &json!({"erasure": erasure}))?;
+    admin::backup::erasure_lines(&awaited?).iter().for_each(|line| note(line));
+    Ok(0)
+}
+
+fn view(names: &[String], state: &str) -> View {
     let rows = names.iter().map(|name| Row {
         name: name.clone(),
         cells: vec![name.clone(), state.to_owned()],
         json: json!({"point": name, "state": state}),
     });
-    let view =
-        View { kind: "RecoveryPoint", columns: &["POINT", "STATE"], wide_columns: &[], rows: rows.collect() };
-    output::print(&view, args.output)?;
+    View { kind: "RecoveryPoint", columns: &["POINT", "STATE"], wide_columns: &[], rows: rows.collect() }
+}
 
-    let count = counted(names.len(), "recovery point");
-    if !args.execute {
-        note(&format!("nothing was deleted; add --execute to delete {count}"));
-        return Ok(0);
-    }
+/// The points with times in the future that follow the `selected` ones directly. They may be before the cutoff, or after it.
+async fn undated_points(client: &Client<Machine>, selected: &[String]) -> Result<Vec<String>, CommandError> {
+    let now = client.env().wall_clock();
+    let mut points = cluster_points(client).await?;
+    points.retain(|point| Some(&point.name) > selected.last());
+    points.sort_by(|one, other| one.name.cmp(&other.name));
 
-    note(&format!(
-        "deleted {count}; the brokers now delete the objects that no other point and no log needs"
-    ));
-    if args.wait {
-        await_erasure(&client, earlier_erasure, args.timeout).await?;
-    } else {
-        note("'ottla backups status' shows when they have finished, and what remains");
-    }
-    Ok(0)
+    let undated = points.into_iter().take_while(|point| {
+        point.summary.as_ref().is_ok_and(|summary| remote::is_in_future(summary.time, now))
+    });
+    Ok(undated.map(|point| point.name).collect())
+}
+
+fn whole_seconds(time: TimestampMs) -> String {
+    format_time(time).replace(".000Z", "Z")
+}
+
+fn rounded_up(time: TimestampMs) -> TimestampMs {
+    TimestampMs((time.0 + 999) / 1000 * 1000)
 }
 
 /// Waits for the end of an erasure other than the one at the time `earlier`, which a broker may still report at first.
@@ -115,7 +163,7 @@ async fn await_erasure(
     client: &Client<Machine>,
     earlier: Option<TimestampMs>,
     timeout: Duration,
-) -> Result<(), CommandError> {
+) -> Result<Erasure, CommandError> {
     let env = client.env();
     let started = env.now();
     let mut shown = Vec::new();
@@ -123,9 +171,8 @@ async fn await_erasure(
     loop {
         let erasure = backup_state(client).await?.erasure;
         let lines = erasure.as_ref().map(admin::backup::erasure_lines).unwrap_or_default();
-        if erasure.is_some_and(|erasure| !erasure.is_running && Some(erasure.time) != earlier) {
-            lines.iter().for_each(|line| note(line));
-            return Ok(());
+        if let Some(ended) = erasure.filter(|erasure| !erasure.is_running && Some(erasure.time) != earlier) {
+            return Ok(ended);
         }
 
         let waited = env.now().saturating_since(started);
@@ -173,7 +220,7 @@ fn read_cutoff(text: &str, now: TimestampMs) -> Result<TimestampMs, CommandError
             format!("--before '{text}' is in the future; to delete all points so far, use --before now");
         return Err(CommandError::usage(message, format!("{COMMAND} --help")));
     }
-    Ok(TimestampMs((time.0 + 999) / 1000 * 1000))
+    Ok(rounded_up(time))
 }
 
 /// Makes sure that a running backup still has a point after the deletion.

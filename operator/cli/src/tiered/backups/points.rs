@@ -142,7 +142,7 @@ pub(super) fn lacks(point: &RecoveryPoint, topics: &[PointTopic]) -> Vec<(String
             };
             lacks.push((
                 format!("{}-{index}", topic.name),
-                format!("it was unavailable or behind, so {content}"),
+                format!("it was unavailable, behind or in a long transaction, so {content}"),
             ));
         }
     }

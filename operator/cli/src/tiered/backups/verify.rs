@@ -3,7 +3,7 @@
 use clap::Args;
 use futures::{StreamExt, TryStreamExt};
 use model::Offset;
-use remote::{GroupOffset, Owner, PointContent, PointTopic, RecoveryPoint, SavedRecord, keys};
+use remote::{GroupOffset, Owner, PointContent, PointCut, PointTopic, RecoveryPoint, SavedRecord, keys};
 use serde_json::{Value, json};
 
 use super::points::{self, PointArgs};
@@ -50,6 +50,7 @@ pub(super) async fn run(Verify { args }: Verify) -> CommandResult {
     if let Some(point) = &point {
         points::items::<SavedRecord>(source, point, &mut corruption).await?;
         points::items::<GroupOffset>(source, point, &mut corruption).await?;
+        corruption.extend(check_cut(source, &name).await?);
         let topics = points::items::<PointTopic>(source, point, &mut corruption).await?;
         findings = check_topics(source, point, &topics).await?;
         lacks = points::lacks(point, &topics);
@@ -136,6 +137,16 @@ pub(super) async fn run(Verify { args }: Verify) -> CommandResult {
         );
     }
     Ok(if problems.is_empty() && lacks.is_empty() { 0 } else { DIFFERENT })
+}
+
+/// The points of earlier releases have no cut.
+async fn check_cut(source: &Source, point: &str) -> Result<Option<Corruption>, CommandError> {
+    let key = keys::point_cut(point);
+    let decoded = source.get(&key, |bytes| Ok(PointCut::decode(point, bytes).is_ok())).await?;
+    if !matches!(decoded, Ok(false)) {
+        return Ok(None);
+    }
+    Ok(source.get(&key, |bytes| PointCut::decode(point, bytes)).await?.err())
 }
 
 async fn check_topics(

@@ -274,6 +274,8 @@ impl Team {
         }
         self.audit().await;
 
+        // As `--before now` does after a wrong clock, whose points only a later one can date.
+        self.create_point(client).await?;
         let before = manifests::utc_text(self.now() / SECOND * SECOND + SECOND);
         self.sleep(SECOND).await;
         let point = self.create_point(client).await?;
