@@ -19,6 +19,8 @@ use super::s3::{Client, UNSIGNED};
 /// The one key of the built-in KMS.
 pub const KMS_KEY: &str = "ottla-test-key";
 
+/// Within the header of a data object's first batch.
+const FIRST_BATCH_POSITION: usize = 40;
 const PACKAGE: &str = "minio-server=2025.01.20.14.49.07";
 const LIMIT: Duration = Duration::from_secs(60);
 
@@ -155,13 +157,15 @@ impl Minio {
             .map(drop)
     }
 
-    /// Inverts the bytes of an object. A second call repairs it.
+    /// Inverts a byte in the first batch of a data object, so that its footer stays intact. A second call repairs it.
     pub fn invert(&self, key: &str) -> Result<()> {
         let file = tempfile::NamedTempFile::new()?;
         let path = format!("{BUCKET}/{key}");
         let name = file.path().display().to_string();
         self.request("s3", &path, &["-H", UNSIGNED, "-o", &name])?;
-        std::fs::write(&name, std::fs::read(&name)?.iter().map(|byte| !byte).collect::<Vec<_>>())?;
+        let mut bytes = std::fs::read(&name)?;
+        *bytes.get_mut(FIRST_BATCH_POSITION).context("the object is too short for a batch")? ^= 0xff;
+        std::fs::write(&name, bytes)?;
         self.request("s3", &path, &["-H", UNSIGNED, "-T", &name]).map(drop)
     }
 
