@@ -59,7 +59,7 @@ pub fn count_policy_violations(
 
     let mut counts: BTreeMap<String, usize> =
         policies.iter().map(|policy| (policy.name.clone(), 0)).collect();
-    let keys = policies.config_names();
+    let keys = policies.rule_config_names();
     for topic in configs.image.topics.by_id.values().filter(|topic| policies.applies_to(&topic.name)) {
         let violations = policies.violations(&resolve::existing_topic(&configs, &keys, topic));
         let violated: BTreeSet<String> = violations.into_iter().map(|violation| violation.policy).collect();

@@ -4,10 +4,13 @@
 //! records are older than `retention.ms`, or if the log is no smaller than `retention.bytes` without it. The first span that
 //! stays keeps all later ones.
 //!
-//! Retention itself, the hold after a restore, the dry run, topic policies, mirror links and `ottla plan` all decide with
-//! this module, so none of them can promise what another deletes.
+//! Retention itself, the hold after a restore, the dry run, topic policies, mirror links, `ottla plan` and the command
+//! line all decide with this module, so none of them can promise what another deletes.
+
+mod loss;
 
 use crate::{Offset, TimestampMs};
+pub use loss::{Loss, losses};
 
 /// `cleanup.policy`. With neither flag, records are kept forever.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -19,6 +19,7 @@ mod violation;
 
 use std::collections::BTreeSet;
 
+use model::retention::Loss;
 use regex::bytes::Regex;
 
 use document::Document;
@@ -98,8 +99,17 @@ impl Policies {
         self.covering(topic).next().is_some()
     }
 
-    /// The keys that [`Topic::configs`] needs for a complete verdict.
+    /// The keys that [`Topic::configs`] needs for a complete verdict on a change.
     pub fn config_names(&self) -> BTreeSet<&str> {
+        let mut names = self.rule_config_names();
+        if self.iter().any(|policy| policy.allow_deletion == Some(false)) {
+            names.extend(Loss::ALL.into_iter().filter(|loss| loss.is_deletion()).map(|loss| loss.key()));
+        }
+        names
+    }
+
+    /// The keys that [`Self::violations`] needs.
+    pub fn rule_config_names(&self) -> BTreeSet<&str> {
         let mut names = BTreeSet::new();
         for rule in self.iter().flat_map(|policy| &policy.config) {
             names.insert(rule.name.as_str());

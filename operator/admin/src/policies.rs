@@ -87,7 +87,7 @@ pub async fn violations<E: Env>(
     let covered = metadata.topics.values().filter(|topic| policies.applies_to(&topic.name));
     let mut topics: Vec<Topic> = covered.map(|topic| without_configs(topic, &reassignments)).collect();
 
-    let keys: Vec<String> = policies.config_names().into_iter().map(str::to_owned).collect();
+    let keys: Vec<String> = policies.rule_config_names().into_iter().map(str::to_owned).collect();
     if !keys.is_empty() {
         for chunk in topics.chunks_mut(TOPICS_PER_REQUEST) {
             add_configs(client, chunk, &keys).await?;

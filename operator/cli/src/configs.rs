@@ -1,5 +1,6 @@
 //! `ottla configs`: describe, set, delete.
 
+mod losses;
 pub mod values;
 
 use std::collections::BTreeMap;
@@ -184,7 +185,7 @@ async fn alter(
     Ok(0)
 }
 
-/// Changes the configs of a resource, and warns about the keys that have no effect.
+/// Changes the configs of a resource, and warns about the keys that delete records or have no effect.
 pub async fn apply(
     client: &Client<Machine>,
     resource: &ConfigResource,
@@ -192,6 +193,7 @@ pub async fn apply(
     validate_only: bool,
 ) -> CommandResult {
     crate::topics::internal::warn_of_ended_compaction(client, resource, changes).await;
+    let losses = losses::warnings(client, resource, changes).await;
 
     let request = BTreeMap::from([(resource.clone(), changes.to_vec())]);
     let outcomes = client.incremental_alter_configs(&request, validate_only).await;
@@ -201,6 +203,10 @@ pub async fn apply(
     let done = if changes.iter().all(is_ignored) { "stored" } else { "altered" };
     let verb = if validate_only { format!("could be {done}") } else { done.to_owned() };
     report_outcomes(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)?;
+
+    for loss in losses {
+        crate::failure::note(&format!("warning: {loss}"));
+    }
     let set = changes.iter().filter(|change| change.op == AlterConfigOp::Set);
     values::warn_of_ignored(resource.kind, set.map(|change| &change.name));
     warn_of_unusable_queue(client, changes).await;

@@ -1,10 +1,12 @@
 //! The feature and the topic rules of tiered storage.
 
+use model::retention::{Loss, losses};
 use wire::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use wire::update_features_request::FeatureUpdateKey;
 
 use super::topics::topic;
 use super::*;
+use crate::config::{ConfigKey, broker_keys, topic_keys};
 
 const ENABLE: &str = "remote.storage.enable=true";
 
@@ -17,7 +19,7 @@ fn with_bucket(level: i16) -> World {
 }
 
 /// Sets each `key=value` and deletes each `key` of a topic, or of a broker if `name` is empty or a number.
-fn change(world: &mut World, name: &str, changes: &str) -> Result<(), String> {
+pub(super) fn change(world: &mut World, name: &str, changes: &str) -> Result<(), String> {
     let configs = changes.split(' ').map(|change| {
         let (key, value) =
             change.split_once('=').map_or((change, None), |(key, value)| (key, Some(value.to_owned())));
@@ -44,7 +46,7 @@ fn set_level(world: &mut World, level: i16) -> Result<(), String> {
 }
 
 #[track_caller]
-fn assert_refused(outcome: Result<(), String>, part: &str) {
+pub(super) fn assert_refused(outcome: Result<(), String>, part: &str) {
     assert!(outcome.as_ref().is_err_and(|message| message.contains(part)), "{outcome:?} lacks {part}");
 }
 
@@ -122,4 +124,86 @@ fn the_rules_apply_only_to_tiered_topics() {
         code(decide_alter_configs(&world.context(), &request).response.responses[0].error_code),
         ErrorCode::InvalidConfig
     );
+}
+
+const PROTECTION: &str = r#""allowDeletion":false"#;
+
+#[test]
+fn a_policy_against_deletions_refuses_untiering_however_it_is_requested() {
+    let world = &mut with_bucket(2);
+    assert_eq!(world.set_policy(PROTECTION), ErrorCode::None);
+    change(world, "a", "remote.storage.enable=TRUE remote.log.delete.on.disable=true").unwrap();
+
+    assert_refused(change(world, "a", "remote.storage.enable=false"), "is protected by policy 'p'");
+    assert_refused(change(world, "a", "remote.storage.enable"), "keep remote.storage.enable at true");
+
+    let confirmation = wire::alter_configs_request::AlterableConfig {
+        name: "remote.log.delete.on.disable".into(),
+        value: Some("true".into()),
+    };
+    let replacement = wire::alter_configs_request::AlterConfigsResource {
+        resource_type: 2,
+        resource_name: "a".into(),
+        configs: vec![confirmation],
+    };
+    let request = wire::AlterConfigsRequest { resources: vec![replacement], validate_only: false };
+    let response = world.append(decide_alter_configs(&world.context(), &request));
+    assert_eq!(code(response.responses[0].error_code), ErrorCode::PolicyViolation);
+
+    for lifted in [r#""exceptPattern":"a""#, r#""action":"Warn""#] {
+        assert_eq!(world.set_policy(&format!("{PROTECTION},{lifted}")), ErrorCode::None);
+        change(world, "a", ENABLE).unwrap();
+        change(world, "a", "remote.storage.enable=false").unwrap();
+    }
+}
+
+/// The changes that remove a key, or set it to a value of each type. The controller refuses those of another type.
+fn changes_of(key: &ConfigKey) -> Vec<String> {
+    let values = ["true", "false", "-1", "1", "2000000", "compact", "delete", ""];
+    let sets = values.map(|value| format!("{}={value}", key.name));
+    [key.name.to_owned()].into_iter().chain(sets).collect()
+}
+
+/// Changes every key for a protected tiered topic. `losses` must name exactly the changes after which the brokers' own
+/// settings keep less, and the policy must refuse exactly the deletions among them.
+#[test]
+fn every_key_is_judged_by_what_the_topic_keeps() {
+    let world = &mut with_bucket(2);
+    change(world, "a", "remote.storage.enable=true remote.log.delete.on.disable=true").unwrap();
+    change(world, "", "log.retention.ms=-1").unwrap();
+    let unprotected = world.image.clone();
+    assert_eq!(world.set_policy(PROTECTION), ErrorCode::None);
+    let protected = world.image.clone();
+
+    let of_topic = topic_keys().map(|key| ("a", key));
+    let of_brokers = broker_keys().flat_map(|key| [("", key), ("1", key)]);
+    let mut causes = std::collections::BTreeSet::new();
+    for (resource, key) in of_topic.chain(of_brokers) {
+        for text in changes_of(key) {
+            world.image = unprotected.clone();
+            if change(world, resource, &text).is_err() {
+                continue;
+            }
+
+            let [old, new] = [&unprotected, &world.image].map(|image| config::NodeConfigs {
+                node: NodeId(1),
+                file: &world.file,
+                image,
+            });
+            let value = |configs: config::NodeConfigs<'_>, key: &str| {
+                let own = configs.image.config(&image::ConfigResource::topic("a"));
+                configs.resolve(key, own.get(key)).unwrap().0
+            };
+            let found = losses(|key| value(old, key), |key| value(new, key));
+            let is_untiered = !new.is_tiered("a");
+            let is_shorter = new.retention("a").longest(old.retention("a")) != new.retention("a");
+            assert_eq!(found.iter().any(|loss| loss.is_deletion()), is_untiered, "{resource} {text}");
+            assert_eq!(found.iter().any(|loss| !loss.is_deletion()), is_shorter, "{resource} {text}");
+            causes.extend(found);
+
+            world.image = protected.clone();
+            assert_eq!(change(world, resource, &text).is_err(), is_untiered, "{resource} {text}");
+        }
+    }
+    assert_eq!(Vec::from_iter(causes), [Loss::RetentionTime, Loss::RetentionSize, Loss::Untiering]);
 }

@@ -1,9 +1,12 @@
 //! Checks a topic, or a change of one, against the policies.
 //!
 //! Each rule that a topic does not meet gives a [`Finding`] with its extent. A change is at fault for the findings of the
-//! resulting topic that the earlier topic did not have, or had to a smaller extent.
+//! resulting topic that the earlier topic did not have, or had to a smaller extent. A change of configs that deletes
+//! records, whatever the retention, counts as a deletion.
 
 use std::collections::BTreeSet;
+
+use model::retention::losses;
 
 use super::topic::RETENTION_KEYS;
 use super::{Bounds, CompiledPolicy, ConfigRule, Policies, Rule, Topic, Totals, Usage, Violation};
@@ -49,12 +52,39 @@ impl Policies {
                 Usage::growth(before, after),
             ));
         }
+
+        if let Some(before) = before {
+            violations.extend(self.check_deleting_configs(before, after));
+        }
         violations
     }
 
     /// The violations of deleting a topic, or records of it.
     pub fn check_deletion(&self, topic: &str) -> Vec<Violation> {
         let detail = "allowDeletion is false; change the policy to delete the topic or its records";
+        self.deletion_violations(topic, detail)
+    }
+
+    /// A shorter retention is left to the policy's rules for configs, which can bound it.
+    fn check_deleting_configs(&self, before: &Topic, after: &Topic) -> Vec<Violation> {
+        let value =
+            |topic: &Topic, key: &str| topic.configs.get(key).map(|it| it.value.clone()).unwrap_or_default();
+        let losses = losses(|key| value(before, key), |key| value(after, key));
+
+        let mut violations = Vec::new();
+        for loss in losses.into_iter().filter(|loss| loss.is_deletion()) {
+            let key = loss.key();
+            let detail = format!(
+                "allowDeletion is false, and with this change {}; keep {key} at {}, or change the policy",
+                loss.effect(),
+                value(before, key).trim()
+            );
+            violations.extend(self.deletion_violations(&after.name, &detail));
+        }
+        violations
+    }
+
+    fn deletion_violations(&self, topic: &str, detail: &str) -> Vec<Violation> {
         self.covering(topic)
             .filter(|compiled| compiled.policy.allow_deletion == Some(false) && !compiled.excepts(topic))
             .map(|compiled| Violation::new(&compiled.policy, Some(topic), Rule::Deletion, detail.to_owned()))

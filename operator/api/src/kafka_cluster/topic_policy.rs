@@ -48,8 +48,8 @@ pub struct TopicPolicy {
     /// Limits for all topics of the policy together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub totals: Option<TopicTotals>,
-    /// If false, requests to delete topics or records are refused, and a deleted `KafkaTopic` keeps its topic. Retention
-    /// still deletes records. Defaults to true.
+    /// If false, requests to delete topics or records, or to turn tiered storage off, are refused, and a deleted
+    /// `KafkaTopic` keeps its topic. Retention still deletes records. Defaults to true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub allow_deletion: Option<bool>,
 }

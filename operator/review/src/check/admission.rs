@@ -237,7 +237,8 @@ fn violated_field(entry: &Entry, violation: &Violation) -> String {
         Rule::Partitions | Rule::TotalPartitions => "spec.partitions".to_owned(),
         Rule::Replicas => "spec.replicas".to_owned(),
         Rule::Config(key) => format!("spec.config.{key}"),
-        Rule::Name | Rule::TotalTopics | Rule::Deletion => entry.name_path(),
+        Rule::Deletion => "spec.config".to_owned(),
+        Rule::Name | Rule::TotalTopics => entry.name_path(),
     }
 }
 

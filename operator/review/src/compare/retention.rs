@@ -1,7 +1,9 @@
 //! The config changes that delete records, and whether a backup would cover them. All values are effective ones, so a
 //! removed key and a cluster's default count like any other change.
 
-use model::retention::{CleanupPolicy, Retention, is_shortened};
+use std::collections::BTreeSet;
+
+use model::retention::{self, Loss as Cause};
 
 use super::{Fleets, Pair};
 use crate::brokers::{Brokers, Configs};
@@ -13,34 +15,6 @@ use crate::{Backup, Reason};
 /// For how long every recovery point is kept.
 pub(super) const DELETE_DELAY: &str = "ottla.remote.delete.delay.ms";
 
-/// A key whose lower value deletes records.
-struct Limit {
-    key: &'static str,
-    /// Whether a topic with this policy reads the key.
-    applies: fn(CleanupPolicy) -> bool,
-    effect: &'static str,
-}
-
-const LIMITS: [Limit; 4] = [
-    Limit { key: "retention.ms", applies: |policy| policy.delete, effect: "older records are deleted" },
-    Limit {
-        key: "retention.bytes",
-        applies: |policy| policy.delete,
-        effect: "the oldest records beyond that size are deleted",
-    },
-    Limit {
-        key: "delete.retention.ms",
-        applies: |policy| policy.compact,
-        effect: "older tombstones are deleted",
-    },
-    Limit {
-        key: "min.compaction.lag.ms",
-        applies: |policy| policy.compact,
-        effect: "overwritten records are deleted sooner",
-    },
-];
-
-const CLEANUP_POLICY: &str = "cleanup.policy";
 const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
 
 /// The configs of a topic, and the defaults behind them.
@@ -69,32 +43,12 @@ pub(super) fn losses(topics: Pair<Effective<'_>>) -> Vec<Loss> {
         });
     };
 
-    for Limit { key, applies, effect } in LIMITS {
-        let limits = topics.and_then(|topic| topic.number(key));
-        let may_apply = applies(topics.new.policy()) || topics.new.value(CLEANUP_POLICY).contains("${");
-        if may_apply && limits.is_some_and(|limits| is_shortened(limits.old, limits.new)) {
-            add(Reason::RetentionShortened, key, effect);
+    for cause in retention::losses(|key| topics.old.value(key), |key| topics.new.value(key)) {
+        let mut effect = cause.effect().to_owned();
+        if cause == Cause::RetentionStarts {
+            effect += &format!(", with retention.ms {}", topics.new.printed("retention.ms"));
         }
-    }
-
-    let added = topics.new.policy().added_to(topics.old.policy());
-    if added.compact {
-        add(Reason::CleanupPolicyChanged, CLEANUP_POLICY, "all but the last record of each key are deleted");
-    }
-    if added.delete && !topics.new.retention().is_some_and(Retention::keeps_everything) {
-        let effect = format!(
-            "retention starts to delete records, with retention.ms {}",
-            topics.new.printed("retention.ms")
-        );
-        add(Reason::CleanupPolicyChanged, CLEANUP_POLICY, &effect);
-    }
-
-    if plan::topics::is_tiered(topics.old.own) && !plan::topics::is_tiered(topics.new.own) {
-        add(
-            Reason::TieringDisabled,
-            "remote.storage.enable",
-            "the records that are only in the bucket are deleted",
-        );
+        add(reason(cause), cause.key(), &effect);
     }
 
     let is_unclean = topics.map(|topic| topic.value(UNCLEAN_ELECTION).eq_ignore_ascii_case("true"));
@@ -104,9 +58,20 @@ pub(super) fn losses(topics: Pair<Effective<'_>>) -> Vec<Loss> {
     losses
 }
 
-/// The keys whose change can be a loss.
-pub(super) fn keys() -> impl Iterator<Item = &'static str> {
-    LIMITS.into_iter().map(|limit| limit.key).chain([CLEANUP_POLICY, UNCLEAN_ELECTION])
+fn reason(cause: Cause) -> Reason {
+    match cause {
+        Cause::RetentionTime | Cause::RetentionSize | Cause::TombstoneTime | Cause::CompactionLag => {
+            Reason::RetentionShortened
+        }
+        Cause::CompactionStarts | Cause::RetentionStarts => Reason::CleanupPolicyChanged,
+        Cause::Untiering => Reason::TieringDisabled,
+    }
+}
+
+/// The keys whose change can be a loss, and whose default a cluster can set.
+pub(super) fn keys() -> BTreeSet<&'static str> {
+    let causes = Cause::ALL.into_iter().filter(|cause| *cause != Cause::Untiering);
+    causes.map(Cause::key).chain([UNCLEAN_ELECTION]).collect()
 }
 
 /// Whether a topic, or with `None` the cluster, is in the backup both before and after the change.
@@ -143,24 +108,6 @@ impl Loss {
 impl Effective<'_> {
     fn value(&self, key: &str) -> String {
         self.brokers.topic_value(key, self.own).unwrap_or_default().trim().to_owned()
-    }
-
-    /// `None` for a value that is not a number.
-    fn number(&self, key: &str) -> Option<i64> {
-        self.value(key).parse().ok()
-    }
-
-    fn policy(&self) -> CleanupPolicy {
-        CleanupPolicy::parse(&self.value(CLEANUP_POLICY))
-    }
-
-    /// `None` if a limit is not a number.
-    fn retention(&self) -> Option<Retention> {
-        Some(Retention::from_configs(
-            self.policy(),
-            self.number("retention.ms")?,
-            self.number("retention.bytes")?,
-        ))
     }
 
     fn printed(&self, key: &str) -> String {

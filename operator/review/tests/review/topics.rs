@@ -73,6 +73,17 @@ fn other_configs_that_lose_records() {
 }
 
 #[test]
+fn a_policy_against_deletions_refuses_untiering() {
+    let tiered = with_backup().set("main", "spec/topicPolicies", "[{name: all, allowDeletion: false}]").set(
+        "payments",
+        "spec/config",
+        "{remote.storage.enable: true, remote.log.delete.on.disable: true}",
+    );
+    let off = tiered.set("payments", "spec/config/remote.storage.enable", "false");
+    tiered.expect(&off, &["refused …is protected by policy 'all'"]);
+}
+
+#[test]
 fn a_loss_says_whether_the_backup_covers_it() {
     let old = with_backup();
     old.expect(&old.without("orders"), &["data-loss …the backup covers this for at least 1 d"]);

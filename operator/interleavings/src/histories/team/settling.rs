@@ -218,6 +218,10 @@ impl Team {
                 let alternatives = [json!({Key::Tiering.name(): true}), manifests::untiering()];
                 Some(Remedy::Commit(alternatives.map(|config| json!({"config": config})).into()))
             }
+            // A policy protects the records that are only in the bucket.
+            TOPIC if messages.contains("keep remote.storage.enable at true") => {
+                Some(Remedy::Commit(vec![json!({"config": {Key::Tiering.name(): true}})]))
+            }
             // The partitions are withdrawn from the former source's manifest.
             TOPIC if messages.contains("add partitions on the cluster that accepts its writes") => {
                 Some(Remedy::Commit(vec![json!({"partitions": null})]))
