@@ -61,6 +61,8 @@ pub struct DeadLetterMetrics {
     pub uncopied: Counter,
     /// Records that waited for a queue when it was switched off.
     pub discarded: Counter,
+    /// Records that got no dead letter, because they had been in the queue before.
+    pub looped: Counter,
     /// Share partitions whose writes keep failing.
     pub blocked_partitions: Gauge,
 }

@@ -1,12 +1,14 @@
 //! Takes the rejected and exhausted records of a share partition to its group's dead-letter queue (KIP-1191).
 //!
 //! A record is finished only when all in-sync replicas of the queue have it, or the group no longer has a queue. Every
-//! failure is retried, also one that only an administrator can end. A lasting one is logged and counted.
+//! failure is retried, also one that only an administrator can end. A lasting one is logged and counted. The exception is a
+//! record that has been in the queue before: it is finished without another dead letter, and stays where it was read.
 
 mod batch;
 mod destination;
 mod error;
 mod source;
+mod trail;
 mod writer;
 
 use std::convert::Infallible;
@@ -37,6 +39,7 @@ const REPORT_DELAY: Duration = Duration::from_secs(5);
 const REPORT_INTERVAL: Duration = Duration::from_secs(300);
 
 /// A group's settings for its queue.
+#[derive(Clone)]
 pub(super) struct QueueConfig {
     topic: String,
     copies_records: bool,

@@ -39,6 +39,11 @@ pub(super) fn dead_letters(text: &mut Text, metrics: &DeadLetterMetrics) {
         "Records that waited for a dead-letter queue when it was switched off.",
     )
     .sample(&[], metrics.discarded.get());
+    text.counter(
+        "ottla_dead_letters_looped_total",
+        "Records that got no dead letter, because they had been in the queue before.",
+    )
+    .sample(&[], metrics.looped.get());
     text.gauge(
         "ottla_dead_letter_blocked_partitions",
         "Partitions of share groups whose dead letters cannot be written.",

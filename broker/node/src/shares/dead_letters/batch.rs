@@ -1,7 +1,8 @@
 //! Builds one batch of dead letters, with the headers that Apache Kafka writes.
 //!
 //! The letters and the original records both ascend by offset, and are walked side by side. A letter whose original is
-//! deleted, corrupt or too large gets only its headers, so that no record can block the queue.
+//! deleted, corrupt or too large gets only its headers, so that no record can block the queue. One whose original has been
+//! in the queue before is left out.
 
 use std::sync::Arc;
 
@@ -10,10 +11,12 @@ use model::{Offset, TimestampMs, TopicPartition};
 use records::{BATCH_HEADER_SIZE_BYTES, BatchBuilder, Batches, Header, RecordStream, RecordView};
 use share::{DeadLetter, DeadLetterCause};
 
+use super::QueueConfig;
 use super::source::Originals;
+use super::trail::{TOPIC_HEADER, Trail};
 
-/// The most bytes that the lengths, deltas and attributes of a dead letter and its six headers take.
-const FRAMING_BYTES_MAX: usize = 40;
+/// The most bytes that the lengths, deltas and attributes of a dead letter and its seven headers take.
+const FRAMING_BYTES_MAX: usize = 44;
 
 /// A batch of this size takes no further letter, however much its topic allows.
 const FILLED_BYTES: usize = 1 << 20;
@@ -25,19 +28,32 @@ const TOO_LARGE: &str = "the record and its headers exceed the queue's max.messa
 /// A batch under construction. It takes the first of some dead letters: as many as fit, and at least one.
 pub(super) struct LetterBatch {
     group_id: Arc<str>,
-    source: TopicPartition,
+    source: Source,
+    queue: QueueConfig,
     letters: Vec<DeadLetter>,
     now: TimestampMs,
     bytes_max: usize,
     builder: BatchBuilder,
     uncopied: Vec<Uncopied>,
+    looped: Vec<Offset>,
+}
+
+/// The partition that has the originals.
+pub(super) struct Source {
+    pub(super) partition: TopicPartition,
+    /// Whether its topic accepts dead letters. Elsewhere, their headers are copies that a client has made.
+    pub(super) is_queue: bool,
 }
 
 /// A finished [`LetterBatch`].
 pub(super) struct EncodedLetters {
-    pub(super) bytes: Bytes,
+    /// `None` if every letter is left out.
+    pub(super) bytes: Option<Bytes>,
+    /// The number of letters in `bytes`.
     pub(super) count: usize,
     pub(super) uncopied: Vec<Uncopied>,
+    /// The letters that are left out, because their records would loop.
+    pub(super) looped: Vec<Offset>,
 }
 
 /// A dead letter that lacks the key and value of its original.
@@ -52,28 +68,46 @@ struct Complete;
 impl LetterBatch {
     pub(super) fn new(
         group_id: Arc<str>,
-        source: TopicPartition,
+        source: Source,
+        queue: QueueConfig,
         letters: Vec<DeadLetter>,
         now: TimestampMs,
         bytes_max: usize,
     ) -> Self {
-        Self { group_id, source, letters, now, bytes_max, builder: BatchBuilder::new(), uncopied: Vec::new() }
+        let builder = BatchBuilder::new();
+        Self {
+            group_id,
+            source,
+            queue,
+            letters,
+            now,
+            bytes_max,
+            builder,
+            uncopied: Vec::new(),
+            looped: Vec::new(),
+        }
+    }
+
+    /// Whether the letters depend on their originals: on the keys and values, or on the trails.
+    pub(super) fn needs_originals(&self) -> bool {
+        self.queue.copies_records || self.source.is_queue
     }
 
     pub(super) fn with_headers_only(mut self) -> EncodedLetters {
-        while self.push(None).is_ok() {}
+        while self.push(None, &Trail::default()).is_ok() {}
         self.encode()
     }
 
-    /// Builds letters with the keys and values of their originals. Decompression holds at most `buffer_bytes_max`.
-    pub(super) fn with_copies(mut self, originals: &Originals, buffer_bytes_max: usize) -> EncodedLetters {
+    /// Builds letters from their originals. Decompression holds at most `buffer_bytes_max`.
+    pub(super) fn with_originals(mut self, originals: &Originals, buffer_bytes_max: usize) -> EncodedLetters {
         let (Ok(()) | Err(Complete)) = self.copy(originals, buffer_bytes_max);
         self.encode()
     }
 
     fn encode(self) -> EncodedLetters {
         let count = self.builder.record_count() as usize;
-        EncodedLetters { bytes: self.builder.build(), count, uncopied: self.uncopied }
+        let bytes = (count > 0).then(|| self.builder.build());
+        EncodedLetters { bytes, count, uncopied: self.uncopied, looped: self.looped }
     }
 
     fn copy(&mut self, originals: &Originals, buffer_bytes_max: usize) -> Result<(), Complete> {
@@ -100,28 +134,41 @@ impl LetterBatch {
             return Ok(());
         }
 
-        let bytes_alone = BATCH_HEADER_SIZE_BYTES + size_bytes(Some(record), &self.headers(letter));
-        if bytes_alone > self.bytes_max {
-            return self.push_uncopied(offset.plus(1), TOO_LARGE);
+        let trail = if self.source.is_queue { Trail::from_record(record) } else { Trail::default() };
+        if trail.excludes(&self.queue.topic) {
+            self.looped.push(offset);
+            return Ok(());
         }
-        self.push(Some(record))
+        if !self.queue.copies_records {
+            return self.push(None, &trail);
+        }
+
+        let bytes_alone = BATCH_HEADER_SIZE_BYTES + size_bytes(Some(record), &self.headers(letter, &trail));
+        if bytes_alone > self.bytes_max {
+            self.push(None, &trail)?;
+            self.uncopied.push(Uncopied { offset, reason: TOO_LARGE });
+            return Ok(());
+        }
+        self.push(Some(record), &trail)
     }
 
-    /// Adds the letters before the offset `end` without their keys and values.
+    /// Adds the letters before the offset `end`, whose originals cannot be read.
     fn push_uncopied(&mut self, end: Offset, reason: &'static str) -> Result<(), Complete> {
         loop {
             let offset = self.next_letter()?.offset;
             if offset >= end {
                 return Ok(());
             }
-            self.push(None)?;
-            self.uncopied.push(Uncopied { offset, reason });
+            self.push(None, &Trail::default())?;
+            if self.queue.copies_records {
+                self.uncopied.push(Uncopied { offset, reason });
+            }
         }
     }
 
     /// Adds the next letter, if it fits.
-    fn push(&mut self, original: Option<RecordView<'_>>) -> Result<(), Complete> {
-        let headers = self.headers(self.next_letter()?);
+    fn push(&mut self, original: Option<RecordView<'_>>, trail: &Trail<'_>) -> Result<(), Complete> {
+        let headers = self.headers(self.next_letter()?, trail);
         let fits =
             self.builder.size_bytes() + size_bytes(original, &headers) <= self.bytes_max.min(FILLED_BYTES);
         if !fits && !self.builder.is_empty() {
@@ -135,23 +182,26 @@ impl LetterBatch {
     }
 
     fn next_letter(&self) -> Result<DeadLetter, Complete> {
-        self.letters.get(self.builder.record_count() as usize).copied().ok_or(Complete)
+        let handled_count = self.builder.record_count() as usize + self.looped.len();
+        self.letters.get(handled_count).copied().ok_or(Complete)
     }
 
-    fn headers(&self, letter: DeadLetter) -> [Header; 6] {
+    fn headers(&self, letter: DeadLetter, trail: &Trail<'_>) -> Vec<Header> {
         let message = match letter.cause {
             DeadLetterCause::Rejected => "Offset rejected by client.",
             DeadLetterCause::Exhausted => "Offset delivery count exceeded the threshold.",
         };
-        [
-            ("__dlq.errors.topic", self.source.topic.clone()),
-            ("__dlq.errors.partition", self.source.partition.0.to_string()),
+        let source = &self.source.partition;
+        let kafkas = [
+            (TOPIC_HEADER, source.topic.clone()),
+            ("__dlq.errors.partition", source.partition.0.to_string()),
             ("__dlq.errors.offset", letter.offset.to_string()),
             ("__dlq.errors.group", self.group_id.to_string()),
             ("__dlq.errors.delivery.count", letter.delivery_count.to_string()),
             ("__dlq.errors.message", message.to_owned()),
         ]
-        .map(|(key, value)| Header { key: key.into(), value: Some(value.into()) })
+        .map(|(key, value)| Header { key: key.into(), value: Some(value.into()) });
+        kafkas.into_iter().chain(trail.header()).collect()
     }
 }
 

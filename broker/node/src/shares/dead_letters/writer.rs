@@ -8,14 +8,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::Env;
-use model::ErrorCode;
+use model::{ErrorCode, Offset};
 use share::DeadLetter;
 use tokio::sync::Semaphore;
 use wire::ProduceRequest;
 use wire::produce_request::{PartitionProduceData, TopicProduceData};
 
-use super::batch::{EncodedLetters, LetterBatch, Uncopied};
-use super::destination::{Destination, batch_bytes_max, topic_to_create};
+use super::batch::{EncodedLetters, LetterBatch, Source, Uncopied};
+use super::destination::{Destination, ENABLE_KEY, batch_bytes_max, topic_to_create};
 use super::{DeadLetterError, QueueConfig, source};
 use crate::coordinators::{BrokerConnections, ShareStore};
 use crate::logs::LogOwner;
@@ -52,20 +52,29 @@ impl<E: Env> DeadLetterWriter<E> {
         }
     }
 
-    /// Returns how many of the first `letters` the queue has now. After an error, it may have some too.
+    /// Returns how many of the first `letters` can be finished. After an error, the queue may have some too.
     pub(super) async fn write(
         &self,
         partition: &SharePartition<E>,
         queue: &QueueConfig,
         letters: &[DeadLetter],
     ) -> Result<usize, DeadLetterError> {
+        if partition.log.topic_partition.topic == queue.topic {
+            self.report_looped(partition, queue, &Vec::from_iter(letters.iter().map(|letter| letter.offset)));
+            return Ok(letters.len());
+        }
+
         let node = &self.replicas.node;
         let destination = self.destination(&queue.topic, partition.key.partition).await?;
 
         let reserved_bytes = self.reservation_bytes(&partition.log.topic_partition.topic, &destination);
         let mut reserved = self.memory.acquire_many(reserved_bytes as u32).await.expect("it is never closed");
-        let EncodedLetters { bytes, count, uncopied } =
+        let EncodedLetters { bytes, count, uncopied, looped } =
             self.encode(partition, queue, letters, &destination).await?;
+        let Some(bytes) = bytes else {
+            self.report_looped(partition, queue, &looped);
+            return Ok(looped.len());
+        };
 
         // While it waits for the queue, a write keeps only the memory of its batch. The minimum bounds the number of writes.
         let kept_bytes = bytes.len().max(self.memory_bytes / WRITE_COUNT_MAX);
@@ -84,7 +93,16 @@ impl<E: Env> DeadLetterWriter<E> {
                 offset = offset.0, count = uncopied.len(), topic = queue.topic, reason,
                 "failed to copy keys and values; these dead letters have only their headers");
         }
-        Ok(count)
+        self.report_looped(partition, queue, &looped);
+        Ok(count + looped.len())
+    }
+
+    fn report_looped(&self, partition: &SharePartition<E>, queue: &QueueConfig, offsets: &[Offset]) {
+        let Some(first) = offsets.first() else { return };
+        self.replicas.node.metrics.dead_letters.looped.add(offsets.len() as u64);
+        tracing::warn!(group_id = &*partition.key.group_id, partition = %partition.log.topic_partition,
+            offset = first.0, count = offsets.len(), topic = queue.topic,
+            "finished records without new dead letters, which would loop through the queues; read them from this partition");
     }
 
     /// Finds the queue's partition. If the topic is missing, this may create it, but still fails: a later attempt
@@ -120,14 +138,17 @@ impl<E: Env> DeadLetterWriter<E> {
         destination: &Destination,
     ) -> Result<EncodedLetters, DeadLetterError> {
         let node = &self.replicas.node;
+        let source = &partition.log.topic_partition;
+        let is_queue = node.configs(&self.replicas.metadata.image()).topic_value(&source.topic, ENABLE_KEY);
         let batch = LetterBatch::new(
             Arc::clone(&partition.key.group_id),
-            partition.log.topic_partition.clone(),
+            Source { partition: source.clone(), is_queue },
+            queue.clone(),
             letters.to_vec(),
             node.env.wall_clock(),
             destination.batch_bytes_max,
         );
-        if !queue.copies_records {
+        if !batch.needs_originals() {
             return Ok(batch.with_headers_only());
         }
 
@@ -138,7 +159,7 @@ impl<E: Env> DeadLetterWriter<E> {
             partition.log.try_with(|log| log.decompression_pool()).ok_or(DeadLetterError::SourcePending)?;
         let buffer_bytes_max = node.config.memory.logs.buffer_bytes_max;
         let _buffer = pool.reserve(Some(buffer_bytes_max)).await;
-        Ok(node.env.compute(move || batch.with_copies(&originals, buffer_bytes_max)).await)
+        Ok(node.env.compute(move || batch.with_originals(&originals, buffer_bytes_max)).await)
     }
 
     /// Writes to a partition that this broker leads. A single broker may be unable to connect or log in to itself.

@@ -10,10 +10,18 @@ use super::*;
 
 /// Runs `test` on one broker with little memory, whose topic has a compressed batch with values of these sizes.
 fn with_records(sizes: &[usize], test: impl AsyncFnOnce(&World, &Worker, &DeadLetterMetrics)) {
+    with_memory(POOL_BYTES, sizes, test);
+}
+
+fn with_memory(
+    pool_bytes: usize,
+    sizes: &[usize],
+    test: impl AsyncFnOnce(&World, &Worker, &DeadLetterMetrics),
+) {
     let world = World::new(1);
     let host = world.host(HOST);
     let mut config = config();
-    config.memory.share_group_bytes = POOL_BYTES;
+    config.memory.share_group_bytes = pool_bytes;
 
     world.block_on(async {
         format(&host).await;
@@ -166,4 +174,56 @@ fn a_record_waits_while_a_topic_policy_refuses_its_queue() {
         set_default(security::topic_policy::CONFIG_KEY, r#"{"version":1,"policies":[]}"#).await;
         assert_eq!(worker.settled_start().await, 1);
     });
+}
+
+#[test]
+fn a_group_that_reads_its_own_queue_writes_no_letter_again() {
+    with_records(&[1], async |_, worker, metrics| {
+        worker.create_queue(1, &[]).await;
+        worker.acknowledge(&[REJECT]).await;
+        worker.reset_in(GROUP, QUEUE, 0).await;
+
+        worker.acknowledge_in(GROUP, QUEUE, &[REJECT]).await;
+        assert_eq!(worker.settled_start_in(GROUP, QUEUE).await, 1);
+        assert_eq!(worker.copied_sizes().await, [Some(1)]);
+        assert_eq!((metrics.written.get(), metrics.looped.get()), (1, 1));
+    });
+}
+
+#[test]
+fn a_letter_passes_through_a_circle_of_queues_once() {
+    for copies in ["true", "false"] {
+        with_memory(4 * POOL_BYTES, &[1], async |_, worker, metrics| {
+            let circle = [("b", QUEUE, "dlq.b"), ("c", "dlq.b", "dlq.c"), ("d", "dlq.c", QUEUE)];
+            for (group, _, queue) in circle {
+                worker.create_named_queue(queue, 1, &[]).await;
+                worker.set(ConfigResource::group(group), TOPIC_KEY, queue).await.unwrap();
+                worker.set(ConfigResource::group(group), COPY_KEY, copies).await.unwrap();
+            }
+
+            worker.acknowledge(&[REJECT]).await;
+            for (group, source, _) in circle {
+                worker.reset_in(group, source, 0).await;
+                worker.acknowledge_in(group, source, &[REJECT]).await;
+                assert_eq!(worker.settled_start_in(group, source).await, 1);
+            }
+            assert_eq!((metrics.written.get(), metrics.looped.get()), (3, 1));
+
+            // A record that begins elsewhere in the circle has not been in the first queue yet.
+            let mut batch = BatchBuilder::new();
+            batch.push(TimestampMs(1), None, Some(b"late"), &[]);
+            let produced =
+                worker.0.produce_batches(&[(first_partition("dlq.b"), batch.build())].into()).await;
+            assert!(produced.into_iter().all(|(_, written)| written.is_ok()));
+            for (group, source, _) in &circle[1..] {
+                worker.acknowledge_in(group, source, &[REJECT]).await;
+                assert_eq!(worker.settled_start_in(group, source).await, 2);
+            }
+
+            let letters = worker.dead_letters().await;
+            assert_eq!(letters.len(), 2);
+            assert_eq!(header_values(&letters[1]), "dlq.c 0 1 d 1 Offset rejected by client. dlq.b");
+            assert_eq!(letters[1].value.is_some(), copies == "true");
+        });
+    }
 }

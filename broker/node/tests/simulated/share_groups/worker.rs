@@ -50,8 +50,12 @@ impl Worker {
     }
 
     pub(crate) async fn reset(&self, offset: i64) {
-        let starts = [(first_partition(TOPIC), Offset(offset).into())].into();
-        self.0.set_group_offsets(OffsetKind::Share, GROUP, &starts).await.remove(0).1.unwrap();
+        self.reset_in(GROUP, TOPIC, offset).await;
+    }
+
+    pub(crate) async fn reset_in(&self, group: &str, topic: &str, offset: i64) {
+        let starts = [(first_partition(topic), Offset(offset).into())].into();
+        self.0.set_group_offsets(OffsetKind::Share, group, &starts).await.remove(0).1.unwrap();
     }
 
     pub(crate) async fn set(
@@ -68,9 +72,13 @@ impl Worker {
     }
 
     pub(crate) async fn create_queue(&self, leader: i32, configs: &[(&str, &str)]) {
+        self.create_named_queue(QUEUE, leader, configs).await;
+    }
+
+    pub(crate) async fn create_named_queue(&self, name: &str, leader: i32, configs: &[(&str, &str)]) {
         let configs = [(ENABLE_KEY, "true")].iter().chain(configs);
         let topic = CreateTopic {
-            name: QUEUE.to_owned(),
+            name: name.to_owned(),
             assignments: vec![vec![NodeId(leader)]],
             configs: configs.map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect(),
             ..Default::default()
@@ -80,7 +88,11 @@ impl Worker {
 
     /// Acquires one record for each type, and acknowledges it with that.
     pub(crate) async fn acknowledge(&self, types: &[i8]) {
-        let topic = self.0.topic(TOPIC).await.unwrap();
+        self.acknowledge_in(GROUP, TOPIC, types).await;
+    }
+
+    pub(crate) async fn acknowledge_in(&self, group: &str, topic: &str, types: &[i8]) {
+        let topic = self.0.topic(topic).await.unwrap();
         let connection = self.0.broker(topic.partitions[0].leader, Lane::Fetch).await.unwrap();
         let send = async |request: &ShareFetchRequest| {
             connection
@@ -96,7 +108,7 @@ impl Worker {
         };
 
         let mut request = ShareFetchRequest {
-            group_id: Some(GROUP.to_owned()),
+            group_id: Some(group.to_owned()),
             member_id: Some("member".to_owned()),
             max_wait_ms: 20_000,
             max_records: types.len() as i32,
@@ -117,9 +129,13 @@ impl Worker {
 
     /// The group's start offset, once the broker has done what it can.
     pub(crate) async fn settled_start(&self) -> i64 {
+        self.settled_start_in(GROUP, TOPIC).await
+    }
+
+    pub(crate) async fn settled_start_in(&self, group: &str, topic: &str) -> i64 {
         self.0.env().sleep(SETTLE_TIME).await;
-        let mut offsets = self.0.describe_share_offsets(GROUP).await.unwrap();
-        offsets.remove(&first_partition(TOPIC)).unwrap().unwrap().start.unwrap().0
+        let mut offsets = self.0.describe_share_offsets(group).await.unwrap();
+        offsets.remove(&first_partition(topic)).unwrap().unwrap().start.unwrap().0
     }
 
     pub(crate) async fn dead_letters(&self) -> Vec<Record> {
