@@ -9,11 +9,13 @@ use std::time::Duration;
 use api::mirror_worker::{SourceClient, SourceClients};
 use client::{Client, ClientConnection, ClientFilter, ConnectedClients, TopicUse};
 use env::Env;
+use futures::future::join3;
 use model::NodeId;
 use serde_json::{Value, json};
 
-use crate::counted;
 use crate::terminal::printable;
+use crate::unread::within;
+use crate::{counted, group_configs};
 
 /// How long a deletion waits for the list.
 const DELETION_LIMIT: Duration = Duration::from_secs(2);
@@ -29,6 +31,9 @@ pub struct Clients {
     pub listed: Vec<ConnectedClient>,
     /// Why there may be others; empty if the list is complete.
     pub unknown: Vec<String>,
+    /// The share groups of each dead-letter topic; read only before a deletion. No connection shows that use, because the
+    /// brokers write for the group.
+    queue_users: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// What the connections of one client have in common.
@@ -75,18 +80,43 @@ impl Clients {
         client.describe_clients(filter, limit).await.into()
     }
 
-    /// The clients of topics that are about to be deleted. It neither fails nor takes long.
+    /// The clients and share groups of topics that are about to be deleted. It neither fails nor takes long.
     pub async fn before_deletion<E: Env>(client: &Client<E>, topics: &[String]) -> Self {
         let filter = ClientFilter { topics: Some(topics.to_vec()), principal: None };
-        Self::read(client, &filter, DELETION_LIMIT.min(client.config().deadline)).await
+        let limit = DELETION_LIMIT.min(client.config().deadline);
+        let (mut clients, queue_users, may_have_queue) = join3(
+            Self::read(client, &filter, limit),
+            within(client, limit, group_configs::read_queue_users(client)),
+            env::timeout(client.env(), limit, Box::pin(group_configs::may_have_queue(client, topics))),
+        )
+        .await;
+
+        match queue_users {
+            Ok(users) => clients.queue_users = users,
+            // An ordinary topic can be checked without the permission to read every group's configs.
+            Err(_) if may_have_queue == Some(false) => {}
+            // The causes that are listed usually explain this failure too.
+            Err(_) if !clients.unknown.is_empty() => {}
+            Err(cause) => {
+                let cause = cause.needing("DescribeConfigs on all share groups");
+                clients.unknown.push(format!("a share group may use it as its dead-letter queue: {cause}"));
+            }
+        }
+        clients
     }
 
-    /// Whether a listed client has written or read a topic.
+    /// Whether a listed client has written or read a topic, or it is the dead-letter queue of a share group.
     pub fn is_used(&self, topic: &str) -> bool {
-        self.listed.iter().any(|client| client.topics.contains_key(topic))
+        self.queue_users.contains_key(topic)
+            || self.listed.iter().any(|client| client.topics.contains_key(topic))
     }
 
-    /// Says who has used a topic, the most recent first, and what is unknown. `None` if no connected client has.
+    /// One of the share groups whose dead-letter queue this topic is.
+    pub fn queue_user(&self, topic: &str) -> Option<&String> {
+        self.queue_users.get(topic)?.first()
+    }
+
+    /// Says who has used a topic, the most recent first, and what is unknown. `None` if it is known to be unused.
     pub fn describe_use(&self, topic: &str) -> Option<String> {
         let mut users: Vec<_> = self
             .listed
@@ -106,7 +136,25 @@ impl Clients {
         let named = users
             .iter()
             .map(|(who, usage)| describe_user(&who.principal, &who.host, who.client_id.as_deref(), usage));
-        sentence(named, users.len(), &unknown)
+        let parts = Vec::from_iter(self.describe_queue(topic).into_iter().chain(sentence(
+            named,
+            users.len(),
+            &unknown,
+        )));
+        (!parts.is_empty()).then(|| parts.join("; "))
+    }
+
+    fn describe_queue(&self, topic: &str) -> Option<String> {
+        let groups = self.queue_users.get(topic)?;
+        let mut named = Vec::from_iter(groups.iter().take(NAMED_MAX).map(|group| shortened(group)));
+        if groups.len() > named.len() {
+            named.push(format!("and {} more", groups.len() - named.len()));
+        }
+        Some(format!(
+            "used as the dead-letter queue of {}: {}",
+            counted(groups.len(), "share group"),
+            named.join(", ")
+        ))
     }
 }
 
@@ -121,7 +169,7 @@ impl From<ConnectedClients> for Clients {
             }
             is_same
         });
-        Self { listed, unknown }
+        Self { listed, unknown, queue_users: BTreeMap::new() }
     }
 }
 
@@ -325,11 +373,23 @@ mod tests {
 
     #[test]
     fn an_incomplete_list_never_means_unused() {
-        let silent = Clients { listed: Vec::new(), unknown: vec!["broker 2: fenced".to_owned()] };
+        let silent = Clients { unknown: vec!["broker 2: fenced".to_owned()], ..complete(Vec::new()) };
         assert_eq!(silent.describe_use("orders").unwrap(), "the clients are unknown (broker 2: fenced)");
 
         let busy = complete(vec![ClientConnection { has_more_topics: true, ..producer("web", 0, 1) }]);
         assert!(busy.describe_use("invoices").unwrap().contains("1 client with too many topics"));
+    }
+
+    #[test]
+    fn a_dead_letter_queue_is_used_without_any_client() {
+        let queue_users = [("dlq.workers".to_owned(), ["workers".to_owned()].into())].into();
+        let clients = Clients { queue_users, ..complete(Vec::new()) };
+
+        assert!(clients.is_used("dlq.workers") && !clients.is_used("dlq.other"));
+        assert_eq!(
+            clients.describe_use("dlq.workers").unwrap(),
+            "used as the dead-letter queue of 1 share group: workers"
+        );
     }
 
     #[test]

@@ -51,7 +51,8 @@ pub async fn run(env: Machine, args: ListClients) -> CommandResult {
 
     let filter =
         ClientFilter { topics: (!args.topic.is_empty()).then_some(args.topic), principal: args.user };
-    let Clients { listed, unknown } = Clients::read(&client, &filter, client.config().deadline + GRACE).await;
+    let Clients { listed, unknown, .. } =
+        Clients::read(&client, &filter, client.config().deadline + GRACE).await;
     let causes = printable(&unknown.join("; "));
     if listed.is_empty() && !unknown.is_empty() {
         return Err(CommandError {

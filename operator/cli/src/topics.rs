@@ -151,7 +151,7 @@ pub struct Delete {
     /// Do nothing if the topic does not exist
     #[arg(long)]
     if_exists: bool,
-    /// Delete nothing if connected clients use a topic, or if that is unknown
+    /// Delete nothing if connected clients or share groups use a topic, or if that is unknown
     #[arg(long)]
     if_unused: bool,
     /// Do not ask on a terminal before deleting an internal topic, such as __consumer_offsets
@@ -567,7 +567,13 @@ fn require_unused(clients: &Clients, names: &[String]) -> Result<(), CommandErro
             Some(_) if clients.is_used(name) => format!("topic {name} is in use"),
             Some(unknown) => format!("topic {name} may be in use: {unknown}"),
         };
-        let command = format!("ottla clients --topic {}", shell::join(std::slice::from_ref(name)));
+        let command = match clients.queue_user(name) {
+            Some(group) => {
+                let group = admin::terminal::printable(group);
+                format!("ottla configs describe group {}", shell::join(std::slice::from_ref(&group)))
+            }
+            None => format!("ottla clients --topic {}", shell::join(std::slice::from_ref(name))),
+        };
         return Err(CommandError::new(format!("no topic was deleted, because {cause}"), command));
     }
     Ok(())

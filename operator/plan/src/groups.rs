@@ -15,7 +15,7 @@ use api::{Condition, KafkaGroupSpec, KafkaGroupStatus};
 
 use crate::Reason;
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, ResourceEvent, Verdict};
-pub use dead_letters::{LiveQueue, QUEUE_TOPIC_KEY};
+pub use dead_letters::{LiveQueue, QUEUE_ENABLE_KEY, QUEUE_TOPIC_KEY};
 
 /// A `KafkaGroup` resource.
 pub type KafkaGroup = Managed<KafkaGroupSpec, KafkaGroupStatus>;

@@ -2,6 +2,8 @@
 
 mod command_line;
 mod consume;
+mod deletions;
+mod export;
 mod first_run;
 mod home;
 mod manifests;

@@ -19,7 +19,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     let topic = call.text("topic");
     let filter =
         ClientFilter { topics: (!topic.is_empty()).then(|| vec![topic.to_owned()]), principal: None };
-    let Clients { mut listed, unknown } = Clients::read(&call.client, &filter, LISTING_LIMIT).await;
+    let Clients { mut listed, unknown, .. } = Clients::read(&call.client, &filter, LISTING_LIMIT).await;
 
     let selects = call.selector();
     listed.retain(|ConnectedClient { identity, topics, .. }| {

@@ -6,7 +6,8 @@ use crate::managed::Verdict;
 
 /// The group config that names the topic.
 pub const QUEUE_TOPIC_KEY: &str = "errors.deadletterqueue.topic.name";
-const ENABLE_KEY: &str = "errors.deadletterqueue.group.enable";
+/// The topic config that makes a topic accept dead letters.
+pub const QUEUE_ENABLE_KEY: &str = "errors.deadletterqueue.group.enable";
 const PREFIX_KEY: &str = "errors.deadletterqueue.topic.name.prefix";
 const AUTO_CREATE_KEY: &str = "errors.deadletterqueue.auto.create.topics.enable";
 
@@ -62,15 +63,17 @@ impl LiveQueue {
                 );
                 Some(Verdict::stalled(reason, message))
             }
-            Some(configs) if is_on(configs, ENABLE_KEY) => None,
+            Some(configs) if is_on(configs, QUEUE_ENABLE_KEY) => None,
             Some(_) => Some(Verdict::stalled(
                 reason,
-                format!("the topic '{topic}' accepts no dead letters: set {ENABLE_KEY}=true on it"),
+                format!("the topic '{topic}' accepts no dead letters: set {QUEUE_ENABLE_KEY}=true on it"),
             )),
             None if is_on(&self.broker_configs, AUTO_CREATE_KEY) => None,
             None => Some(Verdict::reconciling(
                 reason,
-                format!("the dead-letter topic '{topic}' does not exist: create it with {ENABLE_KEY}=true"),
+                format!(
+                    "the dead-letter topic '{topic}' does not exist: create it with {QUEUE_ENABLE_KEY}=true"
+                ),
             )),
         }
     }
