@@ -17,8 +17,8 @@ use wire::{
 
 use crate::config::{
     BROKER_SECURITY_KEYS, ConfigKey, ConfigType, UpdateMode, broker_key, broker_key_of_name,
-    client_metrics_key, group_key, topic_key, validate_broker_change, validate_group_configs,
-    validate_topic_configs, validate_topic_default,
+    client_metrics_key, group_key, is_own_static_key, topic_key, validate_broker_change,
+    validate_dynamic_key, validate_group_configs, validate_topic_configs, validate_topic_default,
 };
 use crate::decision::outcome_fields;
 use crate::eligible_leaders::{ISR_MIN, isr_min_changed};
@@ -255,6 +255,9 @@ fn alter(
 
     validate(context, resource, &new)?;
     if resource.kind == ConfigResourceType::Broker {
+        for name in changes.keys().filter(|name| new.contains_key(*name)) {
+            validate_dynamic_key(name).map_err(invalid_request)?;
+        }
         tiering::check_default_change(&records, &context.configs()).map_err(invalid_request)?;
     }
 
@@ -359,10 +362,9 @@ fn validate_broker(
         // Unknown keys are accepted, because plugins may define their own.
         let Some(key) = broker_key_of_name(config) else { continue };
         let is_listener_key = broker_key(config).is_none();
-        if key.update == UpdateMode::ReadOnly {
-            return Err(invalid_request(format!(
-                "{config} is read-only; change it in server.properties and restart the broker"
-            )));
+        // A request that sets such a key is refused later. A stored value must not block changes of other keys.
+        if key.update == UpdateMode::ReadOnly || is_own_static_key(config) {
+            continue;
         }
 
         if !is_listener_key && BROKER_SECURITY_KEYS.contains(&key.name) {

@@ -19,8 +19,10 @@ mod support;
 mod tables;
 mod topic_rules;
 
-pub use broker_rules::{connection_overrides, is_security_key};
-pub(crate) use broker_rules::{list_items, validate_broker_change, validate_change_for_node};
+pub use broker_rules::{connection_overrides, is_own_static_key, is_security_key};
+pub(crate) use broker_rules::{
+    list_items, validate_broker_change, validate_change_for_node, validate_dynamic_key,
+};
 pub use durability::{DURABILITY_KEY, FlushedTopics, is_fsync_durability};
 pub use effective::{ConfigEntry, ConfigSource, EffectiveConfig, NodeConfigs, Synonym, resolve_topic_config};
 pub(crate) use group_limits::DEAD_LETTER_TOPIC;

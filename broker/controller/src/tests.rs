@@ -13,6 +13,7 @@ mod periodic_elections;
 mod placement;
 mod random;
 mod reassignments;
+mod static_keys;
 mod tiering;
 mod topic_policies;
 mod topics;

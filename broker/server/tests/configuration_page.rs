@@ -152,7 +152,7 @@ fn page() -> String {
     let needs_restart =
         |key: &&ConfigKey| has_effect(key) && key.update != UpdateMode::ReadOnly && !applies_at_run_time(key);
     list(&mut page, keys.iter().copied().filter(needs_restart));
-    page.push_str("\n## Ottla-specific configs\n\n| key | default | description |\n|---|---|---|\n");
+    page.push_str("\n## Ottla-specific configs\n\nA broker refuses these at run time with `INVALID_REQUEST`, unless their description says otherwise. A value that an earlier release has stored has no effect; remove it with `ottla configs delete broker`.\n\n| key | default | description |\n|---|---|---|\n");
     for key in OWN_KEYS {
         let default = if key.default.is_empty() { "empty" } else { key.default };
         writeln!(page, "| `{}` | {default} | {} |", key.name, key.doc).unwrap();

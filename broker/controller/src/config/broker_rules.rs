@@ -1,7 +1,7 @@
 //! Validation of dynamic broker configs beyond type and bounds: rules that depend on the current value, on other keys, or
 //! on what this broker can change at run time.
 
-use super::{NodeConfigs, broker_settings, topic_settings};
+use super::{NodeConfigs, UpdateMode, broker_settings, topic_settings};
 
 /// Thread pool sizes. One change may at most double or halve them.
 const THREAD_POOLS: [&str; 10] = [
@@ -21,6 +21,8 @@ const CONNECTION_LIMITS: [&str; 2] = ["max.connection.creation.rate", "max.conne
 /// Keys that are dynamic in Kafka, but not in this broker.
 const STATIC_ONLY: [&str; 4] =
     ["listener.security.protocol.map", "listeners", "principal.builder.class", "ssl.engine.factory.class"];
+/// The keys of Kafka's authorizer, which is a plugin there.
+const AUTHORIZER_KEYS: [&str; 2] = ["allow.everyone.if.no.acl.found", "super.users"];
 /// The only accepted reporter. It stands for the HTTP metrics endpoint.
 const METRIC_REPORTER: &str = "org.apache.kafka.common.metrics.JmxReporter";
 /// The deduplication buffer of each cleaner thread must be larger than this.
@@ -32,6 +34,38 @@ pub fn is_security_key(name: &str) -> bool {
     super::broker_key_of_name(name)
         .filter(|key| !key.name.starts_with("sasl.kerberos."))
         .is_some_and(|key| key.name.starts_with("ssl.") || key.name.starts_with("sasl."))
+}
+
+/// Whether `name` is a key that Ottla reads only from `server.properties`, and that Kafka's table lacks. Every key in
+/// Ottla's namespace counts unless the table has it, so a new static key needs no entry here.
+pub fn is_own_static_key(name: &str) -> bool {
+    if super::broker_key(name).is_some() {
+        return false;
+    }
+
+    // A listener may be named `ottla`, and a SASL mechanism may follow its name.
+    let after_listener = name.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.'));
+    let is_own_for_listener =
+        after_listener.is_some_and(|(_, key)| key.starts_with("ottla.") || key.contains(".ottla."));
+    name.starts_with("ottla.") || is_own_for_listener || AUTHORIZER_KEYS.contains(&name)
+}
+
+/// Validates that a request may give a broker key a value. A value that an earlier release has stored is no excuse, because
+/// the client would take the success for an effect.
+///
+/// # Errors
+/// A message for the client.
+pub(crate) fn validate_dynamic_key(name: &str) -> Result<(), String> {
+    if is_own_static_key(name) {
+        return Err(format!(
+            "{name} is not a dynamic config, and would have no effect; change it in server.properties or the KafkaCluster, \
+             which needs a restart"
+        ));
+    }
+    if super::broker_key_of_name(name).is_some_and(|key| key.update == UpdateMode::ReadOnly) {
+        return Err(format!("{name} is read-only; change it in server.properties and restart the broker"));
+    }
+    Ok(())
 }
 
 /// Whether every dynamic value of `name` is refused, although Apache Kafka may accept one.

@@ -540,3 +540,18 @@ fn is_honoured(name: &str, value: &str) -> bool {
         None => own_key(name).is_some(),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use controller::config::is_own_static_key;
+
+    use super::OWN_KEYS;
+
+    #[test]
+    fn controllers_refuse_every_own_key_at_run_time() {
+        for key in OWN_KEYS {
+            assert!(is_own_static_key(key.name), "{}", key.name);
+            assert!(!key.is_per_listener || is_own_static_key(&format!("listener.name.tls.{}", key.name)));
+        }
+    }
+}

@@ -70,6 +70,8 @@ pub fn why_ignored(kind: ConfigResourceType, name: &str) -> Option<&'static str>
                 "has no effect as a dynamic config; set it in server.properties or spec.audit, which needs a restart",
             );
         }
+        // Apache Kafka and Ottla before 0.5.0 store these.
+        (ConfigResourceType::Broker, _) if config::is_own_static_key(name) => return Some(ONLY_STATIC),
         (ConfigResourceType::Broker, None) => {
             return Some("is not a broker config that Ottla knows, and has no effect; check its spelling");
         }
@@ -131,6 +133,7 @@ mod tests {
             (Broker, "max.connections", None),
             (Broker, "listener.name.external.max.connections", None),
             (Broker, "ssl.client.auth", Some("restart")),
+            (Broker, "ottla.authorizer.enforce", Some("restart")),
             (Broker, "log.retentoin.ms", Some("spelling")),
             (Group, "consumer.session.timeout.ms", None),
             (Group, "share.isolation.level", None),
