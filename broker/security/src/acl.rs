@@ -7,6 +7,6 @@ mod patterns;
 #[cfg(test)]
 mod tests;
 
-pub use authorizer::{Authorizer, AuthorizerConfig, Decision};
+pub use authorizer::{Authorizer, AuthorizerConfig, Decision, Enforcement};
 pub use binding::{Acl, AclFilter, CLUSTER_NAME, InvalidAcl, WILDCARD, WILDCARD_PRINCIPAL};
 pub use codes::{Operation, PatternType, Permission, ResourceType, UnknownName};

@@ -7,7 +7,7 @@ use admin::terminal::{printable, printable_json};
 use clap::{Args, ValueEnum};
 use client::{Client, ClientError, DescribedSession, QuotaEntity};
 use env::machine::Machine;
-use security::acl::{Acl, AclFilter, Operation};
+use security::acl::{Acl, AclFilter, Enforcement, Operation};
 use security::quota::{CLIENT_ID, USER};
 use serde_json::{Value, json};
 
@@ -161,6 +161,8 @@ impl Caller {
             "delegationTokenId": session.delegation_token_id,
             "expiresInMs": session.lifetime.map(|lifetime| lifetime.as_millis() as u64),
             "hasAuthorizer": session.has_authorizer,
+            "enforcesAcls": enforces_acls(session),
+            "allowsResourcesWithoutAcls": session.enforcement.map(|it| it != Enforcement::Everywhere),
             "isSuperUser": session.is_super_user,
             "acls": acls.as_ref().ok(),
             "aclsError": acls.as_ref().err(),
@@ -172,12 +174,27 @@ impl Caller {
 
 fn authorization(session: &DescribedSession) -> &'static str {
     if !session.has_authorizer {
-        "no authorizer: everything is allowed"
-    } else if session.is_super_user {
-        "super user: everything is allowed"
-    } else {
-        "by ACLs"
+        return "no authorizer: everything is allowed";
     }
+
+    match session.enforcement {
+        // This comes first, because it is usually a super user who has to correct it.
+        Some(Enforcement::OnlyLogged) => {
+            "ACLs are not enforced: everything is allowed for everyone, and denials are only logged"
+        }
+        _ if session.is_super_user => "super user: everything is allowed",
+        Some(Enforcement::Everywhere) => "by ACLs",
+        Some(Enforcement::WhereAclsExist) => "by ACLs; a resource without any ACL is open to everyone",
+        None => "by ACLs, if they are enforced: only Ottla 0.5.0 and later report that",
+    }
+}
+
+/// `None` if the broker does not report it.
+fn enforces_acls(session: &DescribedSession) -> Option<bool> {
+    if !session.has_authorizer {
+        return Some(false);
+    }
+    Some(session.enforcement? != Enforcement::OnlyLogged)
 }
 
 fn quota_lines(quotas: &Quotas) -> Vec<String> {

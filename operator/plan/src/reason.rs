@@ -103,12 +103,20 @@ reasons! {
     }
 
     "Cluster health" {
+        /// The named brokers only log what ACLs deny, and allow everything. Finish [turning authorization
+        /// on](../operations/turn-on-authorization.md).
+        AclsNotEnforced,
         /// Clients can read and write, and no node is down.
         AllNodesReady,
         /// Clients can read and write, although a node is down.
         AllPartitionsLed,
         /// Every replica is in its ISR.
         AllReplicasInSync,
+        /// A broker of a later release reports a problem that this operator has no reason for. The message has it.
+        BrokerProblem,
+        /// The named brokers run without [`Fsync`](../concepts/durability.md), and others with it. This ends with the
+        /// rolling restart that changes `spec.durability`.
+        DurabilityDiffers,
         /// This area of reconciliation has no work and no problem.
         AsWanted,
         /// `spec.config` has [authorizer keys](../operations/turn-on-authorization.md#super-users) that have no
@@ -135,6 +143,12 @@ reasons! {
         PartitionsUnderMinIsr,
         /// No in-sync replica of the named partitions responds.
         PartitionsWithoutLeader,
+        /// The named brokers' [producer ids](../concepts/memory.md#producer-ids) leave no room for a deployment that
+        /// replaces all producers. Raise the memory limit.
+        ProducerIdsAboveHalf,
+        /// The named brokers refuse new producers, because their [memory for producer ids](../concepts/memory.md#producer-ids)
+        /// is full.
+        ProducerIdsRefused,
         /// No majority of the controllers is in contact. See [An unavailable
         /// cluster](../runbooks/unavailable-cluster.md).
         QuorumLost,
@@ -562,6 +576,10 @@ reasons! {
         /// namespace](../runbooks/restore.md#restore-into-another-namespace), and may share a side with the
         /// original.
         CopiedLink,
+        /// A promotion waits, because a copy [lacks records that the source still
+        /// has](../operations/disaster-recovery.md#a-copy-that-starts-later). Approve a new copy, let the named groups
+        /// read them, or accept the warning.
+        CopyStartsLater,
         /// All topics are writable on the target. The message has the last known lag.
         FailedOver,
         /// A failover is in progress.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use env::Env;
+use security::acl::Enforcement;
 use wire::{DescribeSessionRequest, DescribeSessionResponse};
 
 use super::optional_duration;
@@ -30,6 +31,8 @@ pub struct DescribedSession {
     pub has_authorizer: bool,
     /// Whether the principal is a super user.
     pub is_super_user: bool,
+    /// How far ACLs restrict requests; `None` without an authorizer, and before Ottla 0.5.0.
+    pub enforcement: Option<Enforcement>,
 }
 
 impl<E: Env> Client<E> {
@@ -54,6 +57,7 @@ impl<E: Env> Client<E> {
             lifetime: optional_duration(response.lifetime_ms),
             has_authorizer: response.has_authorizer,
             is_super_user: response.is_super_user,
+            enforcement: Enforcement::from_number(response.acl_enforcement),
         })
     }
 }

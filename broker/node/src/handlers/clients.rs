@@ -80,6 +80,7 @@ pub(crate) async fn describe_session<E: Env>(
     let identity = call.peer.activity.lock().identity.clone();
     let mechanism = identity.as_ref().and_then(|identity| identity.mechanism);
     let expires_at = identity.as_ref().and_then(|identity| identity.expires_at);
+    let authorizer = call.node().config.security.authorizer.as_ref();
 
     DescribeSessionResponse {
         principal: call.requester.principal().to_string(),
@@ -91,6 +92,7 @@ pub(crate) async fn describe_session<E: Env>(
         lifetime_ms: expires_at.map_or(NEVER, |end| millis(end.saturating_since(call.node().env.now()))),
         has_authorizer: call.has_authorizer(),
         is_super_user: call.has_authorizer() && call.access().is_none(),
+        acl_enforcement: authorizer.map_or(0, |config| config.enforcement() as i8),
         ..Default::default()
     }
 }

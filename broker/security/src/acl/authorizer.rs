@@ -24,6 +24,36 @@ impl AuthorizerConfig {
     pub fn is_super_user(&self, principal: &Principal) -> bool {
         principal.is_node() || self.super_users.contains(principal)
     }
+
+    /// How far ACLs restrict the other principals.
+    pub fn enforcement(&self) -> Enforcement {
+        if self.only_logs_denials {
+            Enforcement::OnlyLogged
+        } else if self.allows_resources_without_acls {
+            Enforcement::WhereAclsExist
+        } else {
+            Enforcement::Everywhere
+        }
+    }
+}
+
+/// How far an authorizer restricts requests. The numbers are those of DescribeSession.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[repr(i8)]
+pub enum Enforcement {
+    /// Every operation needs an ACL.
+    Everywhere = 1,
+    /// A resource that no ACL matches is open to everyone.
+    WhereAclsExist = 2,
+    /// Denials are logged, and everything is allowed.
+    OnlyLogged = 3,
+}
+
+impl Enforcement {
+    /// `None` for 0, which a broker that does not report it leaves, and for the numbers of later releases.
+    pub fn from_number(number: i8) -> Option<Self> {
+        [Self::Everywhere, Self::WhereAclsExist, Self::OnlyLogged].into_iter().find(|it| *it as i8 == number)
+    }
 }
 
 /// The result of an authorization.

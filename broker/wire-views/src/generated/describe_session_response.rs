@@ -18,6 +18,9 @@ impl Json for DescribeSessionResponse {
         object.insert("lifetimeMs".to_owned(), self.lifetime_ms.json(version));
         object.insert("hasAuthorizer".to_owned(), self.has_authorizer.json(version));
         object.insert("isSuperUser".to_owned(), self.is_super_user.json(version));
+        if self.acl_enforcement != 0 {
+            object.insert("aclEnforcement".to_owned(), self.acl_enforcement.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -37,6 +40,7 @@ impl Sample for DescribeSessionResponse {
             lifetime_ms: Sample::sample(random, version),
             has_authorizer: Sample::sample(random, version),
             is_super_user: Sample::sample(random, version),
+            acl_enforcement: Sample::sample(random, version),
         }
     }
 }

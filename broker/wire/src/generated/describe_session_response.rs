@@ -16,6 +16,7 @@ pub struct DescribeSessionResponse {
     pub lifetime_ms: i64,
     pub has_authorizer: bool,
     pub is_super_user: bool,
+    pub acl_enforcement: i8,
 }
 
 impl Default for DescribeSessionResponse {
@@ -33,6 +34,7 @@ impl Default for DescribeSessionResponse {
             lifetime_ms: -1,
             has_authorizer: false,
             is_super_user: false,
+            acl_enforcement: 0,
         }
     }
 }
@@ -56,7 +58,14 @@ impl Message for DescribeSessionResponse {
         let lifetime_ms = d.i64()?;
         let has_authorizer = d.bool()?;
         let is_super_user = d.bool()?;
-        d.skip_tagged_fields()?;
+        let mut acl_enforcement = 0;
+        d.tagged_fields(|d, tag| {
+            match tag {
+                0 => acl_enforcement = d.i8()?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
         Ok(Self {
             throttle_time_ms,
             error_code,
@@ -70,6 +79,7 @@ impl Message for DescribeSessionResponse {
             lifetime_ms,
             has_authorizer,
             is_super_user,
+            acl_enforcement,
         })
     }
 
@@ -102,7 +112,15 @@ impl Message for DescribeSessionResponse {
         e.i64(self.lifetime_ms);
         e.bool(self.has_authorizer);
         e.bool(self.is_super_user);
-        e.no_tagged_fields();
+        let has_acl_enforcement = self.acl_enforcement != 0;
+        e.unsigned_varint(u32::from(has_acl_enforcement));
+        if has_acl_enforcement {
+            e.tagged_field(0, |e| {
+                e.i8(self.acl_enforcement);
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 

@@ -149,3 +149,28 @@ fn a_broker_names_its_privileged_users_to_those_who_may_delete_them() {
         },
     );
 }
+
+#[test]
+fn acls_that_are_only_logged_show_in_the_session_and_as_a_warning() {
+    use security::acl::Enforcement;
+
+    for (only_logs, enforcement, reasons) in
+        [(false, Enforcement::Everywhere, &[][..]), (true, Enforcement::OnlyLogged, &["AclsNotEnforced"])]
+    {
+        let configure = move |config: &mut NodeConfig| {
+            config.security.authorizer.as_mut().unwrap().only_logs_denials = only_logs
+        };
+        with_cluster(configure, async |cluster| {
+            cluster
+                .grant(&[allow(Operation::Describe, ResourceType::Cluster, security::acl::CLUSTER_NAME)])
+                .await;
+            let shop = client(&cluster.env, Some(scram("shop")));
+            assert_eq!(shop.describe_session().await.unwrap().enforcement, Some(enforcement));
+
+            let broker = *shop.refresh().await.unwrap().brokers.keys().next().unwrap();
+            let problems = shop.describe_broker_problems(broker).await.unwrap();
+            assert_eq!(Vec::from_iter(problems.iter().map(|problem| problem.reason.as_str())), reasons);
+            assert!(problems.iter().all(|problem| !problem.is_error));
+        });
+    }
+}
