@@ -6,6 +6,7 @@
 mod acls;
 mod attributed_topics;
 mod backup;
+mod broker_problems;
 mod clients;
 mod cluster;
 mod configs;
@@ -36,6 +37,7 @@ mod users;
 
 pub use attributed_topics::AttributedTopic;
 pub use backup::{BackupState, Erasure, NamedPoint, Recovery, RestoreState};
+pub use broker_problems::BrokerProblem;
 pub use clients::{ClientConnection, ClientFilter, ConnectedClients, TopicUse};
 pub use cluster::{DescribedCluster, LogDir, LogDirReplica};
 pub use configs::{

@@ -28,14 +28,14 @@ mod retry;
 mod share;
 
 pub use admin::{
-    ActiveProducer, AlterConfig, AlterConfigOp, AttributedTopic, BackupState, BucketState, ClientConnection,
-    ClientFilter, ConfigEntry, ConfigResource, ConfigResourceType, ConfigSource, ConnectedClients,
-    ControllerListener, CreateTopic, CreatedTopic, DelegationToken, DescribedCluster, DescribedGroup,
-    DescribedMember, DescribedPartition, DescribedSession, DescribedTopic, DescribedTransaction,
-    ElectionType, Erasure, Feature, FollowerLag, HangingTransaction, ListedGroup, ListedOffset, ListedPoint,
-    ListedTransaction, LogDir, LogDirReplica, MirrorChange, MirrorMark, MirrorTopic, NamedPoint,
-    NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PointPage, PointRequest, PointSummary,
-    PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity, Reassignment, Recovery, RemoteProblem,
+    ActiveProducer, AlterConfig, AlterConfigOp, AttributedTopic, BackupState, BrokerProblem, BucketState,
+    ClientConnection, ClientFilter, ConfigEntry, ConfigResource, ConfigResourceType, ConfigSource,
+    ConnectedClients, ControllerListener, CreateTopic, CreatedTopic, DelegationToken, DescribedCluster,
+    DescribedGroup, DescribedMember, DescribedPartition, DescribedSession, DescribedTopic,
+    DescribedTransaction, ElectionType, Erasure, Feature, FollowerLag, HangingTransaction, ListedGroup,
+    ListedOffset, ListedPoint, ListedTransaction, LogDir, LogDirReplica, MirrorChange, MirrorMark,
+    MirrorTopic, NamedPoint, NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PointPage, PointRequest,
+    PointSummary, PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity, Reassignment, Recovery, RemoteProblem,
     RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage, RestoreState, RetentionHold, ScramChange,
     ScramCredentials, ShareOffset, ShareOffsets, StreamsTasks, TopicRestore, TopicRestoreState, TopicUse,
     TransactionFilter, UpgradeType, call_separately, first_error,

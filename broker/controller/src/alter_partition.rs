@@ -10,7 +10,7 @@ use wire::{AlterPartitionRequest, AlterPartitionResponse, MetadataRecord, Partit
 
 use crate::brokers::registered;
 use crate::elections::is_active;
-use crate::partition_change::{PartitionTarget, TopicRules, can_lead, change_partition};
+use crate::partition_change::{PartitionTarget, TopicRules, can_lead, change_partition, has_fsync};
 use crate::{Context, Decision, VersionedRecord};
 
 /// Applies the ISR changes that a leader requests; each partition succeeds or fails independently. A request from a
@@ -122,10 +122,10 @@ fn alter(
     }
 
     let is_repeated = isr.iter().enumerate().any(|(position, id)| isr[..position].contains(id));
-    // The leader hands over to a replica with a longer log.
+    // The leader hands over to a replica with a longer log. With fsync, that can be one which was fenced before the others.
     let hands_over = partition.is_comparing_logs()
         && requested.leader_recovery_state == LEADER_RECOVERING
-        && isr.iter().all(|id| partition.last_known_elr.contains(id));
+        && isr.iter().all(|id| partition.last_known_elr.contains(id) || has_fsync(context, *id));
     let rules = TopicRules::for_topic(context, &topic.name);
 
     // A leader whose disk is full leaves the ISR to members that can commit records without it.

@@ -23,6 +23,18 @@ pub const TRANSACTION_FEATURE: &str = "transaction.version";
 /// In a registration, says that the broker serves share and streams groups. Earlier versions advertise their features too.
 pub const GROUP_KINDS_FEATURE: &str = "ottla.group.kinds.version";
 
+/// In a registration, its highest level says how the broker acknowledges writes. It is never finalized.
+pub const DURABILITY_FEATURE: &str = "ottla.durability.version";
+/// The level of [`DURABILITY_FEATURE`] without `ottla.durability=fsync`.
+pub const REPLICATION_LEVEL: i16 = 1;
+/// Its level with that setting.
+pub const FSYNC_LEVEL: i16 = 2;
+
+/// Whether a broker has registered with `ottla.durability=fsync`; `None` if it is of a release that does not say.
+pub fn runs_with_fsync(broker: &image::BrokerRegistration) -> Option<bool> {
+    broker.features.get(DURABILITY_FEATURE).map(|levels| levels.max == FSYNC_LEVEL)
+}
+
 /// UpdateFeatures' upgrade types.
 const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;

@@ -64,8 +64,9 @@ pub use delegation_tokens::{
 pub use directories::decide_assign_replicas_to_dirs;
 pub use elections::{decide_elect_leaders, failed_election};
 pub use features::{
-    GROUP_KINDS_FEATURE, KRAFT_VERSION_FEATURE, TRANSACTION_FEATURE, UnsupportedFeature,
-    check_finalized_features, check_group_kinds, decide_update_features, supported_features,
+    DURABILITY_FEATURE, FSYNC_LEVEL, GROUP_KINDS_FEATURE, KRAFT_VERSION_FEATURE, REPLICATION_LEVEL,
+    TRANSACTION_FEATURE, UnsupportedFeature, check_finalized_features, check_group_kinds,
+    decide_update_features, runs_with_fsync, supported_features,
 };
 pub use heartbeats::Heartbeats;
 pub use loggers::{LOG_LEVEL_KEY, LOGGERS, LogLevel, LogLevels, ROOT_LOGGER, TargetLevels};

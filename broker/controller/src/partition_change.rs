@@ -10,6 +10,8 @@
 //!    crashed. They form the *last known ELR*, and once all are back, the last leader is elected to find the longest of
 //!    their logs. It may lack records, as may the first live replica, which leads only if unclean elections are allowed.
 //!    Either one becomes the whole ISR and is marked *recovering*.
+//!    With `ottla.durability=fsync`, a member is elected to compare the logs as soon as two replicas are back. The absent
+//!    members stay in the last known ELR, so it still waits for them unless the others prove that they have lost nothing.
 //! 4. Without ELR (feature level 0), the last in-sync replica stays in the ISR instead, so that it remains known.
 
 use std::collections::BTreeSet;
@@ -158,6 +160,19 @@ struct Elected {
     is_unclean: bool,
 }
 
+/// The member of the last known ELR that may compare the logs although other members are absent (rule 3).
+fn early_comparer(
+    target: &PartitionTarget,
+    last_known_elr: &[NodeId],
+    is_back_with_fsync: impl Fn(NodeId) -> bool,
+) -> Option<NodeId> {
+    let back = Vec::from_iter(target.replicas.iter().copied().filter(|id| is_back_with_fsync(*id)));
+    if !target.isr.is_empty() || back.len() < 2 {
+        return None;
+    }
+    last_known_elr.iter().copied().find(|id| back.contains(id))
+}
+
 /// Elects a leader (rule 3).
 fn elect(
     partition: &PartitionRegistration,
@@ -225,8 +240,22 @@ pub(crate) fn change_partition(
             && (is_registering || broker.is_some_and(|broker| broker.has_online_replica(partition)))
     };
     let elected = elect(partition, &target, (&elr, &last_known_elr), election, &can_lead, may_return);
+    let comparer = if elected.is_none() && rules.has_elr {
+        early_comparer(&target, &last_known_elr, |id| can_lead(id) && has_fsync(context, id))
+    } else {
+        None
+    };
+    let elected = elected.or(comparer.map(|leader| Elected { leader, is_unclean: true }));
     let leader = elected.map_or(NodeId::NONE, |elected| elected.leader);
     match elected {
+        Some(_) if comparer.is_some() => {
+            // An absent member of the ELR has all committed records too, so the comparison must not forget it.
+            elr.retain(|id| !last_known_elr.contains(id));
+            last_known_elr.append(&mut elr);
+            last_known_elr.retain(|id| may_return(*id));
+            target.isr = vec![leader];
+            target.recovery_state = LEADER_RECOVERING;
+        }
         Some(Elected { is_unclean: true, .. }) => {
             target.isr = vec![leader];
             target.recovery_state = LEADER_RECOVERING;
@@ -289,6 +318,11 @@ pub(crate) fn change_partition(
         record.directories = Some(directories).filter(|directories| *directories != partition.directories);
     }
     (record != empty).then(|| (record.into(), rules.record_version))
+}
+
+/// Whether a broker flushes every write, and can prove that after a crash.
+pub(crate) fn has_fsync(context: &Context<'_>, id: NodeId) -> bool {
+    context.image.cluster.brokers.get(&id).is_some_and(|broker| crate::runs_with_fsync(broker) == Some(true))
 }
 
 /// Whether a broker may lead a partition: it is active, and its replica's log directory is online.

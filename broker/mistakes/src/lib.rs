@@ -100,6 +100,10 @@ mistakes! {
     Replication {
         /// A throttled fetch waits for its whole maximum wait time, even if the throttle ends earlier.
         ThrottledFetchSleepsOn
+        /// A replica counts as having flushed every write, although its last process ran in another mode or lost files.
+        AnyRestartedReplicaProvesFsync
+        /// A client that moves only past records gets responses that have only batches without records.
+        FillersAreServedAsTheyAre
         /// After a heartbeat has timed out, the next uses the same connection.
         HeartbeatsKeepASilentConnection
         /// A record is committed once the fastest in-sync replica has it, not the slowest.
@@ -168,6 +172,8 @@ mistakes! {
         FetchedEpochsAreNotFlushed
         /// A batch from an idempotent producer is appended despite a gap in the sequence numbers.
         SequenceGapIsAccepted
+        /// A batch counts as the retry of one with the same sequence numbers in a transaction that has ended.
+        EndedTransactionHasOriginals
         /// Batches written by an earlier process are served without verifying their checksums.
         OldBatchesAreReadUnchecked
         /// Recovery keeps the segments after one that has lost its last batches.

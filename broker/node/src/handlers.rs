@@ -6,6 +6,7 @@ mod api_versions;
 mod audit;
 mod authorization;
 mod backup;
+mod broker_problems;
 mod brokers;
 mod call;
 mod clients;

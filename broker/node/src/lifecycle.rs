@@ -15,13 +15,14 @@ mod publisher;
 mod registration;
 mod shutdown;
 
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use controller::{UnsupportedFeature, check_finalized_features};
 use env::{Env, IpFamilies, Listener, Net};
-use model::{BrokerEpoch, ErrorCode, NodeId};
+use model::{BrokerEpoch, ErrorCode, NodeId, Offset, TopicPartition};
 use quorum::VoterEndpoint;
 use security::audit::{Lifecycle, SUMMARY_INTERVAL};
 use storage::{
@@ -178,6 +179,8 @@ impl<E: Env> Node<E> {
 
         let previous_epoch = shutdown_state.previous_epoch;
         let is_clean = shutdown_state.is_clean;
+        let high_watermarks =
+            if node.logs.flushes_every_write { shutdown_state.high_watermarks() } else { BTreeMap::new() };
         node.context.env.spawn("metadata", publisher.run(Arc::clone(&node.raft), shutdown_state));
         node.logs.start_measuring();
         node.start_audit_log();
@@ -198,7 +201,7 @@ impl<E: Env> Node<E> {
                 Some(error) => StartError::Metadata(error),
                 None => StartError::Failed(NodeFailure::new("the metadata log was stopped")),
             }),
-            joined = node.join_cluster(previous_epoch, is_clean) => joined?,
+            joined = node.join_cluster(previous_epoch, is_clean, &high_watermarks) => joined?,
         }
         if let Some(broker) = &node.broker {
             node.start_broker_tasks(broker);
@@ -223,6 +226,7 @@ impl<E: Env> Node<E> {
         &self,
         previous_epoch: Option<BrokerEpoch>,
         is_clean: bool,
+        high_watermarks: &BTreeMap<TopicPartition, Offset>,
     ) -> Result<(), StartError> {
         // With several threads, the controller may be active by now, before it has published any metadata.
         if self.context.env.buggify(2) {
@@ -252,7 +256,10 @@ impl<E: Env> Node<E> {
             self.logs.set_strays_aside(dir).await;
         }
 
-        self.membership.register_broker(previous_epoch).await
+        broker.replicas.fsync_proofs.load(&self.metadata.image(), high_watermarks).await;
+        self.membership.register_broker(previous_epoch).await?;
+        config_remarks::log_other_durabilities(&self.metadata.image(), self.logs.flushes_every_write);
+        Ok(())
     }
 
     fn start_broker_tasks(&self, broker: &BrokerParts<E>) {

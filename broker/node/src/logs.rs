@@ -80,6 +80,8 @@ pub(crate) struct LogManager<E: Env, P> {
     files: Arc<FileCache<E>>,
     flusher: Flusher<P>,
     pub(crate) producers: Arc<ProducerPool>,
+    /// Whether a batch of a new producer was refused within the last minute.
+    has_refused_producers: AtomicBool,
     /// `ottla.durability=fsync`.
     pub(crate) flushes_every_write: bool,
     /// Whether any log has ever had `flush.ms`.
@@ -108,6 +110,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             files,
             flusher,
             producers,
+            has_refused_producers: AtomicBool::new(false),
             flushes_every_write,
             has_timed_flushes: Default::default(),
         }

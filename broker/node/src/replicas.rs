@@ -22,6 +22,7 @@ mod changes;
 mod fetch_params;
 mod fetch_session;
 mod fetcher;
+mod fsync_proofs;
 mod isr;
 mod longest_log;
 mod partition;
@@ -49,6 +50,7 @@ use crate::raft::{ControllerChannel, MetadataCache};
 use crate::remote::RemoteStorage;
 use fetch_session::FetchSessions;
 use fetcher::{FetcherManager, Lag};
+use fsync_proofs::FsyncProofs;
 use isr::IsrUpdater;
 use longest_log::LogComparison;
 use remote_recovery::RemoteRecovery;
@@ -63,7 +65,7 @@ pub(crate) use fetch_params::{
 pub(crate) use fetch_session::{Activity, FetchContext, PartitionResult, SessionRequest, SessionResponse};
 pub(crate) use fetcher::fetchers_per_leader;
 pub(crate) use partition::{Acks, LeaderAppend, Partition, PartitionError};
-pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST, LATEST_TIERED, connect_to_broker};
+pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST, LATEST_TIERED, PROVEN_END, connect_to_broker};
 pub(crate) use purgatory::{FetchWaiter, WaiterList};
 pub(crate) use read::{PartitionRead, ShareDelivery, read_allowed, read_shared};
 pub(crate) use time_lookup::by_time;
@@ -94,6 +96,7 @@ pub(crate) struct ReplicaManager<E: Env> {
     pub(crate) follower_bytes_out: Counter,
     fetchers: Arc<FetcherManager<E>>,
     isr: Arc<IsrUpdater<E>>,
+    pub(crate) fsync_proofs: Arc<FsyncProofs<E>>,
     log_comparison: Arc<LogComparison<E>>,
 }
 
@@ -108,6 +111,7 @@ impl<E: Env> ReplicaManager<E> {
         let truncations = Arc::new(Truncations::new(&logs));
         let remote_recovery =
             remote.as_ref().map(|remote| RemoteRecovery::new(&node, &metadata, &logs, remote, &truncations));
+        let fsync_proofs = Arc::new(FsyncProofs::new(&node, &logs));
 
         Self {
             fetch_sessions: FetchSessions::new(
@@ -123,8 +127,10 @@ impl<E: Env> ReplicaManager<E> {
                 &metadata,
                 &logs,
                 remote_recovery.clone(),
+                &fsync_proofs,
                 controller,
             )),
+            fsync_proofs,
             deposed_count: AtomicU64::new(0),
             started_at: node.env.now(),
             follower_bytes_out: Counter::default(),
@@ -141,6 +147,9 @@ impl<E: Env> ReplicaManager<E> {
     pub(crate) fn start(&self) {
         self.node.spawn("isr", Arc::clone(&self.isr).run());
         self.node.spawn("longest-log", Arc::clone(&self.log_comparison).run());
+        if self.logs.flushes_every_write {
+            self.node.spawn("fsync-proofs", Arc::clone(&self.fsync_proofs).run());
+        }
 
         let repairer = Repairer::new(&self.node, &self.metadata, &self.logs, self.remote.clone());
         self.node.spawn("repair", repairer.run());

@@ -8,5 +8,5 @@ mod longest_log;
 mod truncation;
 
 pub use leader::{Assignment, LeaderLog, LeaderView, follower_high_watermark};
-pub use longest_log::longest_log;
+pub use longest_log::{ProvenEnd, longest_log, longest_proven_log};
 pub use truncation::{EpochEnd, OutOfRange, UnknownEpoch, diverging_epoch, out_of_range, truncation_offset};

@@ -21,6 +21,7 @@ mod error;
 mod file_cache;
 mod file_ops;
 mod format;
+mod fsync_proof;
 mod index_file;
 mod large_records;
 mod leader_epochs;
@@ -71,12 +72,13 @@ pub use disk_space::{DiskSpace, ReserveAccess, SpaceMeasurement, default_reserve
 pub use error::{AppendError, LogError, OpenError, ReadError, StorageError, TimestampedOffset};
 pub use file_cache::{FileCache, OPEN_FILE_COUNT_MAX_DEFAULT};
 pub use format::{ControllerEndpoint, Format, FormatError, InitialController, InitialControllers};
+pub use fsync_proof::{FsyncProof, LastIsr};
 pub use large_records::{first_record_in, validate_large};
 pub use leader_epochs::LeaderEpochs;
 pub use log::{
     AppendInfo, Dirtiness, EpochBump, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice,
-    Relocation, RemoteHistory, Removal, SegmentList, TransactionCheck, Uploaded, VerificationGuard, locate,
-    oldest_span, producers_at, segments_without_files,
+    Relocation, RemoteHistory, Removal, SegmentList, TransactionCheck, Uploaded, VerificationGuard,
+    is_filler, locate, oldest_span, producers_at, segments_without_files,
 };
 pub use log_dir::{
     LogDir, LogDirContents, LogDirError, PartitionDir, PartitionDirState, RetireError,

@@ -3,11 +3,12 @@
 //! | Use of the pool | What happens |
 //! |---|---|
 //! | Above a half | Producers are evicted that have been idle for [`PRODUCER_IDLE_MIN`] and have no open transaction. |
-//! | Above seven eighths | Leaders refuse new producers, except in logs that have few. So one topic cannot block all others. |
-//! | Full | Leaders refuse all new producers. |
+//! | Full | Leaders refuse new producers, except in logs that have few. So one topic cannot block all others. |
+//! | Beyond that by an eighth, the *reserve* | Leaders refuse all new producers. |
 //! | Twice its size | Logs with more than their share drop their oldest producers, idle or not. |
 //!
-//! The last step exists because a follower, and a log that is being opened, cannot refuse a batch.
+//! A rolling deployment replaces every producer, and the old ones may still retry, so it needs their entries twice. A pool
+//! that is at most half full therefore has room for one. The last step exists because a follower, and a log that is being opened, cannot refuse a batch.
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
@@ -42,7 +43,8 @@ pub struct ProducerCounts {
 }
 
 impl ProducerPool {
-    /// The memory of an entry with five batches, in a tree whose nodes are half full.
+    /// The memory of an entry and its part of the reserve. One with five batches takes 250 bytes, in a tree whose nodes are
+    /// half full.
     pub const ENTRY_BYTES: usize = 320;
 
     /// An empty pool.
@@ -70,22 +72,32 @@ impl ProducerPool {
         self.needs_evictions(self.entry_count())
     }
 
+    /// Whether a deployment that replaces every producer would fill the pool.
+    pub fn is_over_half(&self) -> bool {
+        self.entry_count() > self.entry_count_max / 2
+    }
+
+    /// Whether most logs refuse new producers.
+    pub fn is_full(&self) -> bool {
+        self.entry_count() >= self.entry_count_max
+    }
+
     /// Whether a log with `own_count` entries should evict its idle producers.
     pub(crate) fn needs_evictions(&self, own_count: usize) -> bool {
-        self.entry_count() > self.entry_count_max / 2 || own_count > PRODUCER_COUNT_MAX / 2
+        self.is_over_half() || own_count > PRODUCER_COUNT_MAX / 2
     }
 
     /// Whether a log with `own_count` entries may accept a new producer.
     pub(crate) fn admits(&self, own_count: usize) -> bool {
-        let reserve = self.entry_count_max / 8;
+        let reserve = self.reserve();
         let may_use_reserve = own_count < self.share_per_log(reserve);
-        let count_max = if may_use_reserve { self.entry_count_max } else { self.entry_count_max - reserve };
+        let count_max = if may_use_reserve { self.entry_count_max + reserve } else { self.entry_count_max };
         self.entry_count() < count_max && own_count < PRODUCER_COUNT_MAX
     }
 
     /// Whether the pool has more entries than this broker's leaders admit.
     pub(crate) fn is_exceeded(&self) -> bool {
-        self.entry_count() > self.entry_count_max
+        self.entry_count() > self.entry_count_max + self.reserve()
     }
 
     /// How many of its `own_count` entries a log must drop.
@@ -111,6 +123,10 @@ impl ProducerPool {
             let total = self.entry_count.fetch_sub(before - now, Ordering::Relaxed);
             assert!(total >= before, "the pool counts fewer producers than one log had");
         }
+    }
+
+    fn reserve(&self) -> usize {
+        self.entry_count_max / 8
     }
 
     fn entry_count(&self) -> usize {

@@ -91,10 +91,18 @@ impl ProducerEntry {
     }
 
     /// The earlier append of `batch`, if it is one of the last five.
+    ///
+    /// A transactional batch has an original only in the open transaction. A client that aborts without a new epoch can give
+    /// other records the sequence numbers of a batch that it takes for lost, and would commit without them.
     fn find_duplicate(&self, batch: &BatchHeader) -> Option<ProducedRange> {
-        self.batches.iter().copied().find(|range| {
+        let original = self.batches.iter().copied().find(|range| {
             range.first_sequence() == batch.base_sequence && range.last_sequence == batch.last_sequence()
-        })
+        })?;
+        mistakes::inject!(EndedTransactionHasOriginals => return Some(original));
+
+        let is_in_open_transaction =
+            self.transaction_first_offset.is_some_and(|first| first <= original.last_offset);
+        (is_in_open_transaction || !batch.attributes.is_transactional()).then_some(original)
     }
 
     /// How long the producer has been idle at least. The first call after a batch or marker starts the measurement.
@@ -130,7 +138,8 @@ impl ProducerEntry {
 /// The producers of a log. An empty state allocates nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProducerState {
-    producers: BTreeMap<ProducerId, ProducerEntry>,
+    /// Producer ids mostly arrive in ascending order, which leaves the nodes half empty. Boxes keep that waste small.
+    producers: BTreeMap<ProducerId, Box<ProducerEntry>>,
     /// The first offset and the producer of each open transaction.
     open_transactions: BTreeSet<(Offset, ProducerId)>,
     /// The first offset of each transaction that has ended, with that of its marker, until the marker is committed.
@@ -205,7 +214,7 @@ impl ProducerState {
 
     /// One producer, if it is known.
     pub fn get(&self, id: ProducerId) -> Option<&ProducerEntry> {
-        self.producers.get(&id)
+        self.producers.get(&id).map(Box::as_ref)
     }
 
     /// Whether the last record of the oldest open transaction has a timestamp before `time`.
@@ -320,7 +329,7 @@ impl ProducerState {
             self.evict_oldest(PRODUCER_COUNT_MAX / 10);
         }
 
-        let entry = self.producers.entry(id).or_insert_with(|| ProducerEntry::new(epoch));
+        let entry = self.producers.entry(id).or_insert_with(|| Box::new(ProducerEntry::new(epoch)));
         entry.idle_since = None;
         if entry.epoch != epoch {
             entry.epoch = epoch;
@@ -392,7 +401,7 @@ impl ProducerState {
 
     /// The producers, by id.
     pub fn entries(&self) -> impl Iterator<Item = (ProducerId, &ProducerEntry)> {
-        self.producers.iter().map(|(id, entry)| (*id, entry))
+        self.producers.iter().map(|(id, entry)| (*id, entry.as_ref()))
     }
 
     /// How many producers are known.

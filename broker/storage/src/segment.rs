@@ -43,6 +43,8 @@ pub(crate) struct AppendedBatch {
     pub has_unset_max_timestamp: bool,
     /// Whether the batch only spans offsets: it has neither records nor a timestamp.
     pub is_gap: bool,
+    /// Whether the batch is a [filler](crate::is_filler).
+    pub is_filler: bool,
     pub is_transactional: bool,
     pub size_bytes: u64,
 }
@@ -54,6 +56,7 @@ impl AppendedBatch {
             max_timestamp: header.indexed_timestamp().0,
             has_unset_max_timestamp: header.has_unset_max_timestamp(),
             is_gap: header.record_count == 0 && header.max_timestamp.0 < 0,
+            is_filler: crate::is_filler(header),
             is_transactional: header.attributes.is_transactional(),
             size_bytes: header.size_bytes() as u64,
         }
@@ -94,6 +97,8 @@ pub(crate) struct Segment {
     pub time_coverage: TimeCoverage,
     /// Whether a transactional batch is among those that this process has written, scanned or verified.
     pub has_transactions: bool,
+    /// The same for a [filler](crate::is_filler).
+    pub has_fillers: bool,
 
     pub transactions: TransactionIndex,
     index: IndexFile<OffsetEntry>,
@@ -140,6 +145,7 @@ impl Segment {
             index: IndexFile::new(index_bytes),
             time_index: IndexFile::new(sizes.time_index.unwrap_or(0)),
             has_transactions: false,
+            has_fillers: false,
             transactions: TransactionIndex::new(base, size_bytes, sizes.transaction_index.unwrap_or(0)),
             is_index_checked: AtomicBool::new(index_bytes == 0),
             largest: if is_empty { Some(NO_LARGEST) } else { None },

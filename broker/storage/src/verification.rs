@@ -18,7 +18,7 @@ use crate::access::{LogAccess, attempt};
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::error::{ReadError, StorageError, is_media_error};
 use crate::leader_epochs::LeaderEpochs;
-use crate::log::{Reach, VerifiedBatches, derive_transactions};
+use crate::log::{Reach, VerifiedBatches, derive_transactions, is_filler};
 
 /// Whole batches of a segment that have not been verified.
 #[derive(Debug)]
@@ -128,9 +128,13 @@ impl<F: File> Unverified<F> {
         let mut batches = IntactBatches::new(self).await?;
         let mut corruption = None;
         let mut has_transactions = false;
+        let mut has_fillers = false;
         while batches.position < end && corruption.is_none() {
             match batches.next().await {
-                Ok(Some((header, _))) => has_transactions |= header.attributes.is_transactional(),
+                Ok(Some((header, _))) => {
+                    has_transactions |= header.attributes.is_transactional();
+                    has_fillers |= is_filler(&header);
+                }
                 Ok(None) => break,
                 Err(error @ ReadError::Corrupt { .. }) => corruption = Some(error),
                 Err(error) => return Err(error),
@@ -138,7 +142,8 @@ impl<F: File> Unverified<F> {
         }
 
         let suspect = if corruption.is_some() { Some(batches.position..self.range.end) } else { None };
-        let verified = VerifiedBatches { intact: start..batches.position, has_transactions, suspect };
+        let verified =
+            VerifiedBatches { intact: start..batches.position, has_transactions, has_fillers, suspect };
         let is_log_unchanged = log.with(|log| log.mark_verified(self.base, verified, self.generation));
         if !is_log_unchanged {
             return Ok(None);

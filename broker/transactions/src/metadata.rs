@@ -122,7 +122,8 @@ pub(crate) struct TransactionMetadata {
     pub(crate) previous_producer_id: Option<ProducerId>,
     /// The producer id that takes over when the prepared transaction completes.
     pub(crate) next_producer_id: Option<ProducerId>,
-    /// The epoch with which the current client may retry InitProducerId. Records do not store it.
+    /// The epoch with which the current client may retry InitProducerId, also with the next coordinator (KAFKA-20357).
+    /// Records store it from `transaction.version` 1 on.
     pub(crate) last_epoch: Option<ProducerEpoch>,
     pub(crate) timeout_ms: i32,
     pub(crate) state: State,

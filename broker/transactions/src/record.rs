@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use model::{ProducerId, TimestampMs};
+use model::{ProducerEpoch, ProducerId, TimestampMs};
 use wire::transaction_log_value::PartitionsSchema;
 use wire::{
     DecodeError, EncodeError, TransactionLogKey, TransactionLogValue, TransactionRecordKey,
@@ -83,7 +83,7 @@ fn metadata_of(value: TransactionLogValue) -> Result<TransactionMetadata, Decode
         producer: Producer::new(value.producer_id, value.producer_epoch),
         previous_producer_id: producer_id(value.previous_producer_id),
         next_producer_id: producer_id(value.next_producer_id).filter(|_| state.is_prepared()),
-        last_epoch: None,
+        last_epoch: (value.last_producer_epoch >= 0).then_some(ProducerEpoch(value.last_producer_epoch)),
         timeout_ms: value.transaction_timeout_ms,
         state,
         partitions,
@@ -112,6 +112,7 @@ fn value_of(metadata: &TransactionMetadata, version: i16) -> TransactionLogValue
     if version > 0 {
         value.previous_producer_id = metadata.previous_producer_id.unwrap_or(ProducerId::NONE).0;
         value.next_producer_id = metadata.next_producer_id.unwrap_or(ProducerId::NONE).0;
+        value.last_producer_epoch = metadata.last_epoch.map_or(-1, |epoch| epoch.0);
         value.client_transaction_version = metadata.client_version.0;
     }
     value

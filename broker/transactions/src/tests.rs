@@ -263,6 +263,23 @@ fn the_last_epoch_leads_to_a_new_producer_id() {
 }
 
 #[test]
+fn the_retry_of_an_epoch_bump_succeeds_after_a_reload_unless_another_producer_came_between() {
+    let mut fresh = World::new(V2);
+    let producer = fresh.init(None).unwrap();
+
+    for (mut world, producer) in [(fresh, producer), World::exhausted(V2)] {
+        let bumped = world.init(Some(producer)).unwrap();
+        world.reload();
+        assert_eq!(world.init(Some(producer)), Ok(bumped));
+
+        world.init(None).unwrap();
+        world.reload();
+        assert_eq!(world.init(Some(producer)), Err(ProducerFenced));
+        assert_eq!(world.init(Some(bumped)), Err(ProducerFenced));
+    }
+}
+
+#[test]
 fn no_client_gets_the_epoch_that_is_reserved_for_markers() {
     let (mut world, old) = World::exhausted(V2);
     world.add(old, 0).unwrap();

@@ -103,6 +103,8 @@ mod describe_access_request;
 mod describe_access_response;
 mod describe_acls_request;
 mod describe_acls_response;
+mod describe_broker_problems_request;
+mod describe_broker_problems_response;
 mod describe_client_quotas_request;
 mod describe_client_quotas_response;
 mod describe_clients_request;
@@ -415,6 +417,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::DescribeAccessResponse>(Kind::Response),
     MessageType::of::<wire::DescribeAclsRequest>(Kind::Request(29)),
     MessageType::of::<wire::DescribeAclsResponse>(Kind::Response),
+    MessageType::of::<wire::DescribeBrokerProblemsRequest>(Kind::Request(20018)),
+    MessageType::of::<wire::DescribeBrokerProblemsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeClientQuotasRequest>(Kind::Request(48)),
     MessageType::of::<wire::DescribeClientQuotasResponse>(Kind::Response),
     MessageType::of::<wire::DescribeClientsRequest>(Kind::Request(20015)),

@@ -5,6 +5,7 @@
 //! ran and passed.
 
 pub mod brokers;
+pub mod own;
 pub mod resources;
 pub mod services;
 #[cfg(test)]

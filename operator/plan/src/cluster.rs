@@ -41,7 +41,7 @@ pub use live::configuration::BrokerConfigs;
 pub use live::corrections::{Correction, correction};
 pub use live::diagnosis::{ObjectEvent, event_subjects};
 pub use live::health::{
-    AVAILABLE, Assessment, DiskSpace, Outage, Probe, ProbedBucket, ProbedLag, ProbedPartition,
+    AVAILABLE, Assessment, DiskSpace, Outage, Probe, ProbedBucket, ProbedLag, ProbedPartition, ProbedProblem,
     ProbedRecovery, REMOTE_STORAGE_READY, RecoveryProblem, Target, Topology, expansions, new_warnings,
 };
 pub use live::identity::{Identity, nodes_with_new_volumes};

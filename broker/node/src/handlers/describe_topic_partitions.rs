@@ -94,7 +94,11 @@ fn describe(
     let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<i32>>();
     let mut partitions = Vec::new();
     for (index, partition) in rest.by_ref().take(remaining) {
-        let leader = image.cluster.brokers.get(&partition.leader).filter(|broker| !broker.fenced);
+        let leader = image
+            .cluster
+            .brokers
+            .get(&partition.leader)
+            .filter(|broker| !broker.fenced && partition.is_available());
         let error = match leader {
             None => ErrorCode::LeaderNotAvailable,
             Some(broker) if broker.endpoint(listener).is_none() => ErrorCode::ListenerNotFound,

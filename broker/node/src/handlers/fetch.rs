@@ -27,6 +27,8 @@ use crate::replicas::{
 
 /// The first version that names topics by id.
 const TOPIC_ID_VERSION: i16 = 13;
+/// The clients that cannot read past a batch without records send earlier versions than this.
+const EMPTY_BATCH_VERSION: i16 = 12;
 /// The first version whose clients send their rack and follow a preferred read replica (KIP-392).
 const REPLICA_CHOICE_VERSION: i16 = 11;
 /// The isolation level `read_committed` (KIP-98).
@@ -97,6 +99,7 @@ async fn fetch<E: Env>(
                 _ => IsolationLevel::ReadUncommitted,
             },
             follower,
+            needs_records: follower.is_none() && head.api_version < EMPTY_BATCH_VERSION,
             reads_followers: may_choose,
             preferred_brokers: if may_choose {
                 preferred_brokers(replicas, &request.rack_id, &peer.listener.name)

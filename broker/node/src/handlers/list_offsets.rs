@@ -14,7 +14,7 @@ use wire::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopic
 use wire::{ListOffsetsRequest, ListOffsetsResponse};
 
 use super::Call;
-use crate::replicas::{ANY_REPLICA, EARLIEST, LATEST, LATEST_TIERED, ReplicaManager, by_time};
+use crate::replicas::{ANY_REPLICA, EARLIEST, LATEST, LATEST_TIERED, PROVEN_END, ReplicaManager, by_time};
 
 /// Special timestamps, beside `LATEST` and `EARLIEST`.
 const MAX_TIMESTAMP: i64 = -3;
@@ -148,6 +148,11 @@ async fn find<E: Env>(
         }
         (_, led) => led?,
     };
+
+    if isolation == FetchIsolation::AnyReplicaLogEnd && requested.timestamp == PROVEN_END {
+        let end = replicas.fsync_proofs.proven_end(&partition).ok_or(ErrorCode::OffsetNotAvailable)?;
+        return Ok(TimestampedOffset { offset: end.offset, leader_epoch: end.epoch, ..NONE });
+    }
 
     let first = FIRST_VERSIONS.iter().find(|(timestamp, _)| *timestamp == requested.timestamp);
     let is_unknown = requested.timestamp < EARLIEST && first.is_none();

@@ -185,7 +185,12 @@ fn known_topic<E: Env>(
 ) -> MetadataResponseTopic {
     let listener = &call.peer.listener.name;
     let partitions = topic.partitions.iter().map(|(index, partition)| {
-        let leader = image.cluster.brokers.get(&partition.leader).filter(|broker| !broker.fenced);
+        // A leader that compares logs serves nobody, and may wait for as long as another broker is away.
+        let leader = image
+            .cluster
+            .brokers
+            .get(&partition.leader)
+            .filter(|broker| !broker.fenced && partition.is_available());
         let leader = leader.filter(|broker| call.node().config.peer_domain.has_broker(broker));
         let error = match leader {
             None => ErrorCode::LeaderNotAvailable,

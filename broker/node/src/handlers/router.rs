@@ -170,6 +170,9 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::DescribeProducers => respond_with(replicas, call, body, h::describe_producers::handle),
             ApiKey::DescribeTraffic => respond_with(replicas, call, body, h::traffic::describe),
             ApiKey::DescribeClients => respond_with(replicas, call, body, h::clients::describe),
+            ApiKey::DescribeBrokerProblems => {
+                respond_with(replicas, call, body, h::broker_problems::describe)
+            }
             ApiKey::DescribeFollowerLag => respond_with(replicas, call, body, h::follower_lag::describe),
             ApiKey::DescribeRemoteStorage => {
                 respond(call, body, |call, request| h::remote_storage::describe(self.clone(), call, request))

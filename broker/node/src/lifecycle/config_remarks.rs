@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use controller::config::{
     DURABILITY_KEY, NodeConfigs, broker_key_of_name, is_fsync_durability, is_ignored, topic_settings,
 };
-use image::{ConfigResourceType, MetadataDelta};
+use image::{ConfigResourceType, MetadataDelta, MetadataImage};
 
 /// Says what remains to be done in a cluster that got its bucket later.
 pub(super) fn log_unused_bucket(configs: &NodeConfigs<'_>) {
@@ -20,6 +20,17 @@ pub(super) fn log_unused_bucket(configs: &NodeConfigs<'_>) {
             "nothing is backed up although {} is true; set ottla.remote.url",
             controller::BACKUP_KEY
         );
+    }
+}
+
+/// Warns if active brokers have another `ottla.durability` than this one.
+pub(super) fn log_other_durabilities(image: &MetadataImage, has_fsync: bool) {
+    let active = image.cluster.brokers.values().filter(|broker| !broker.fenced);
+    let others = active.filter(|broker| controller::runs_with_fsync(broker) == Some(!has_fsync));
+    let others = Vec::from_iter(others.map(|broker| broker.id.0));
+    if !others.is_empty() {
+        tracing::warn!(brokers = ?others, has_fsync,
+            "other brokers have another {DURABILITY_KEY}, so a power loss can lose acknowledged records; set the same on all");
     }
 }
 

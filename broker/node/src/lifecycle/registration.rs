@@ -185,18 +185,25 @@ impl<E: Env> Membership<E> {
         listeners: Vec<Listener>,
         log_dirs: Vec<Uuid>,
     ) -> BrokerRegistrationRequest {
+        let feature = |name, min, max| broker_registration_request::Feature {
+            name,
+            min_supported_version: min,
+            max_supported_version: max,
+        };
+        let mut features = features(self.node.config.remote.is_some(), feature);
+        let durability = if self.logs.flushes_every_write {
+            controller::FSYNC_LEVEL
+        } else {
+            controller::REPLICATION_LEVEL
+        };
+        features.push(feature(controller::DURABILITY_FEATURE.to_owned(), 0, durability));
+
         BrokerRegistrationRequest {
             broker_id: self.node.config.node_id.0,
             cluster_id: self.node.cluster_id().to_owned(),
             incarnation_id: self.node.incarnation_id,
             listeners,
-            features: features(self.node.config.remote.is_some(), |name, min, max| {
-                broker_registration_request::Feature {
-                    name,
-                    min_supported_version: min,
-                    max_supported_version: max,
-                }
-            }),
+            features,
             rack: self.node.config.rack.clone(),
             log_dirs,
             previous_broker_epoch: -1,

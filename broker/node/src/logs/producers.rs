@@ -1,6 +1,7 @@
 //! The tasks that expire idle producers, and evict them earlier when their [pool](storage::ProducerPool) fills up.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use controller::config::broker_settings;
@@ -14,6 +15,8 @@ use crate::context::Turn;
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The least time between two evictions, which visit all producers, and between two warnings.
 const PAUSE: Duration = Duration::from_secs(30);
+/// How long a refusal is reported as a problem.
+const REFUSAL_SHOWN: Duration = Duration::from_mins(1);
 /// An eviction takes those first that have been idle longest.
 const IDLE_TIMES: [Duration; 3] = [Duration::from_hours(6), Duration::from_hours(1), PRODUCER_IDLE_MIN];
 
@@ -36,14 +39,27 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let mut reported = ProducerCounts::default();
         let mut next_eviction = env.now();
         let mut next_warning = env.now();
+        let mut was_over_half = false;
+        let mut throttled_count = 0;
+        let mut refusal_shown_until = env.now();
         loop {
             env.sleep(CHECK_INTERVAL).await;
             if self.producers.is_under_pressure() && env.now() >= next_eviction {
                 self.evict_producers().await;
                 next_eviction = env.now() + PAUSE;
+
+                if self.producers.is_over_half() && !was_over_half {
+                    self.warn_of_half_full_pool();
+                }
+                was_over_half = self.producers.is_over_half();
             }
 
             let counts = self.producers.counts();
+            if std::mem::replace(&mut throttled_count, counts.throttled) < counts.throttled {
+                refusal_shown_until = env.now() + REFUSAL_SHOWN;
+            }
+            self.has_refused_producers.store(env.now() < refusal_shown_until, Ordering::Relaxed);
+
             let has_overflowed = counts.throttled > reported.throttled || counts.dropped > reported.dropped;
             if has_overflowed && env.now() >= next_warning {
                 self.warn_of_producers(reported, counts);
@@ -51,6 +67,20 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 next_warning = env.now() + PAUSE;
             }
         }
+    }
+
+    /// Whether new producers are refused in most partitions, or have just been in one.
+    pub(crate) fn refuses_producers(&self) -> bool {
+        self.producers.is_full() || self.has_refused_producers.load(Ordering::Relaxed)
+    }
+
+    fn warn_of_half_full_pool(&self) {
+        tracing::warn!(
+            producer_ids = self.producers.counts().entries,
+            pool_bytes = self.node.config.memory.producer_state_bytes,
+            "producer ids take more than half of their memory pool, so a deployment that replaces all producers would be \
+             refused for up to 15 minutes. If this lasts, raise the broker's memory limit"
+        );
     }
 
     async fn evict_producers(&self) {

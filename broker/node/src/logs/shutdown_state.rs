@@ -64,6 +64,11 @@ impl ShutdownState {
         Ok(shutdown_state)
     }
 
+    /// The checkpointed high watermarks of all directories.
+    pub(crate) fn high_watermarks(&self) -> Offsets {
+        self.checkpointed.iter().flat_map(|dir| dir.high_watermarks.clone()).collect()
+    }
+
     /// Logs each partition that had records and whose directory is gone or emptied. Returns whether there is one.
     fn report_lost_logs<E: Env>(&self, log_dirs: &[LogDir<E>]) -> bool {
         let mut has_lost_logs = false;

@@ -240,6 +240,7 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::DescribeClients,
     ApiKey::DescribeSession,
     ApiKey::CutBackup,
+    ApiKey::DescribeBrokerProblems,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

@@ -236,6 +236,7 @@ impl<E: Env> Assigner<E> {
             self.queue_opening(changes, topic_partition, assigned);
             return;
         };
+        self.replicas.fsync_proofs.note(&changes.image, &partition, &assigned.registration);
         if let Err(NotReady) = self.apply_role(&changes.image, &partition, &assigned.registration) {
             self.postpone(&partition);
         }

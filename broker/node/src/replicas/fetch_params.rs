@@ -23,6 +23,8 @@ pub(crate) struct ReadConditions {
     pub(crate) isolation: IsolationLevel,
     /// The fetching replica, or `None` for a consumer. A replica may read beyond the high watermark.
     pub(crate) follower: Option<FollowerId>,
+    /// Whether the client may be unable to read past a batch without records.
+    pub(crate) needs_records: bool,
     /// Whether a follower may serve the fetch.
     pub(crate) reads_followers: bool,
     /// The brokers that the client prefers to read from, if they have its offset (KIP-392).

@@ -5,6 +5,9 @@
 //! own log is the longest, it reports that it has recovered. Otherwise it hands the leadership to the longest, which
 //! repeats the comparison. See `docs/decisions/0013-the-longest-log-leads.md`.
 //!
+//! With `ottla.durability=fsync` it need not wait for all: a majority of its last ISR will do, if they have
+//! [proofs](super::fsync_proofs) that they have lost nothing.
+//!
 //! The same task also reports the end of a [recovery from the bucket](super::remote_recovery), with the same request.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,16 +19,18 @@ use controller::decide_alter_partition;
 use env::Env;
 use futures::future::join_all;
 use image::{LEADER_RECOVERED, LEADER_RECOVERING, MetadataImage, PartitionRegistration, TopicImage};
-use model::{ErrorCode, NodeId, Offset, PartitionIndex, TopicPartition};
+use model::{ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicPartition};
+use replication::ProvenEnd;
 use storage::LogAccess;
 use tokio::sync::Notify;
 use wire::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use wire::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use wire::{AlterPartitionRequest, ListOffsetsRequest, ListOffsetsResponse};
 
+use super::fsync_proofs::FsyncProofs;
 use super::peers::connect;
 use super::remote_recovery::RemoteRecovery;
-use super::{ANY_REPLICA, LATEST, Logs, Partition};
+use super::{ANY_REPLICA, LATEST, Logs, PROVEN_END, Partition};
 use crate::context::{NodeContext, PeerFailures};
 use crate::logs::LogOwner;
 use crate::raft::{ControllerChannel, MetadataCache};
@@ -36,8 +41,12 @@ const RETRY_BACKOFF: Duration = Duration::from_millis(100);
 /// How often to warn about partitions that are still waiting.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The log end offsets of one broker.
-type LogEnds = BTreeMap<TopicPartition, Offset>;
+/// What one broker has reported about the ends of its logs.
+struct LogEnds {
+    offsets: BTreeMap<TopicPartition, Offset>,
+    /// Only of the replicas that have a proof.
+    proven: BTreeMap<TopicPartition, ProvenEnd>,
+}
 
 /// Compares the log ends of the partitions for which the controller has chosen this broker.
 pub(super) struct LogComparison<E: Env> {
@@ -45,6 +54,7 @@ pub(super) struct LogComparison<E: Env> {
     metadata: Arc<MetadataCache>,
     logs: Arc<Logs<E>>,
     remote_recovery: Option<Arc<RemoteRecovery<E>>>,
+    proofs: Arc<FsyncProofs<E>>,
     controller: Arc<ControllerChannel<E>>,
     /// Notified when a partition waits for a comparison.
     pub(super) due: Notify,
@@ -57,6 +67,7 @@ impl<E: Env> LogComparison<E> {
         metadata: &Arc<MetadataCache>,
         logs: &Arc<Logs<E>>,
         remote_recovery: Option<Arc<RemoteRecovery<E>>>,
+        proofs: &Arc<FsyncProofs<E>>,
         controller: &Arc<ControllerChannel<E>>,
     ) -> Self {
         Self {
@@ -64,6 +75,7 @@ impl<E: Env> LogComparison<E> {
             metadata: Arc::clone(metadata),
             logs: Arc::clone(logs),
             remote_recovery,
+            proofs: Arc::clone(proofs),
             controller: Arc::clone(controller),
             due: Notify::new(),
             failures: PeerFailures::new("log-comparison"),
@@ -115,12 +127,25 @@ impl<E: Env> LogComparison<E> {
 
     fn brokers_to_query(&self, image: &MetadataImage) -> BTreeSet<NodeId> {
         let mut brokers = BTreeSet::new();
-        for (_, _, registration) in image.topics.partitions() {
+        for (topic, index, registration) in image.topics.partitions() {
             if self.must_compare(registration) {
                 brokers.extend(registration.last_known_elr.iter().copied());
+                brokers.extend(self.witnesses(topic, index));
             }
         }
         brokers
+    }
+
+    /// The other members of this replica's last ISR; none unless it has a proof.
+    fn witnesses(&self, topic: &TopicImage, index: PartitionIndex) -> Vec<NodeId> {
+        let partition = self.logs.table.by_id(topic.id, index.0);
+        partition.map(|partition| self.witnesses_of(&partition)).unwrap_or_default()
+    }
+
+    fn witnesses_of(&self, partition: &Partition<E>) -> Vec<NodeId> {
+        let mut isr = self.proofs.last_isr(partition).unwrap_or_default();
+        isr.retain(|id| *id != self.node.config.node_id);
+        isr
     }
 
     /// The log end offsets of those brokers that respond.
@@ -148,27 +173,47 @@ impl<E: Env> LogComparison<E> {
 
     /// Another broker's log end offsets for the partitions under comparison that it has open.
     async fn query(&self, image: &MetadataImage, broker: NodeId) -> Result<LogEnds, ClientError> {
-        let request = self.list_offsets_request(image, broker);
+        let for_ends = self.list_offsets_request(image, LATEST, |_, _, registration| {
+            registration.last_known_elr.contains(&broker)
+        });
+        let for_proofs = self.list_offsets_request(image, PROVEN_END, |topic, index, _| {
+            self.witnesses(topic, index).contains(&broker)
+        });
         let send = async {
             let connection = connect(&self.node, &self.metadata, broker).await?;
-            connection.request(&request, REQUEST_TIMEOUT).await
+            let ask = async |request: &ListOffsetsRequest| {
+                if request.topics.is_empty() {
+                    return Ok(BTreeMap::new());
+                }
+                connection.request(request, REQUEST_TIMEOUT).await.map(|response| log_ends(&response))
+            };
+
+            let offsets =
+                ask(&for_ends).await?.into_iter().map(|(partition, end)| (partition, end.offset)).collect();
+            Ok(LogEnds { offsets, proven: ask(&for_proofs).await? })
         };
 
         match env::timeout(&self.node.env, REQUEST_TIMEOUT, send).await {
-            Some(response) => Ok(log_ends(&response?)),
+            Some(ends) => ends,
             None => Err(ClientError::NotAvailable("the request timed out".to_owned())),
         }
     }
 
-    fn list_offsets_request(&self, image: &MetadataImage, broker: NodeId) -> ListOffsetsRequest {
+    /// A request for those partitions under comparison that `is_wanted` selects.
+    fn list_offsets_request(
+        &self,
+        image: &MetadataImage,
+        timestamp: i64,
+        is_wanted: impl Fn(&TopicImage, PartitionIndex, &PartitionRegistration) -> bool,
+    ) -> ListOffsetsRequest {
         let mut topics = Vec::new();
         for topic in image.topics.by_id.values() {
             let mut partitions = Vec::new();
             for (index, registration) in topic.partitions.iter() {
-                if self.must_compare(registration) && registration.last_known_elr.contains(&broker) {
+                if self.must_compare(registration) && is_wanted(topic, *index, registration) {
                     partitions.push(ListOffsetsPartition {
                         partition_index: index.0,
-                        timestamp: LATEST,
+                        timestamp,
                         ..ListOffsetsPartition::default()
                     });
                 }
@@ -212,10 +257,11 @@ impl<E: Env> LogComparison<E> {
         let own_id = self.node.config.node_id;
         let own_end = partition.with(|log| log.log_end_offset());
         let other_ends = registration.last_known_elr.iter().map(|broker| {
-            let end = ends.get(broker).and_then(|ends| ends.get(&partition.topic_partition));
+            let end = ends.get(broker).and_then(|ends| ends.offsets.get(&partition.topic_partition));
             (*broker, end.copied())
         });
-        let (leader, end) = replication::longest_log((own_id, own_end), other_ends)?;
+        let (leader, end) = replication::longest_log((own_id, own_end), other_ends)
+            .or_else(|| self.longest_proven(image, partition, ends))?;
 
         // Compare with the bucket first. Once the controller has the result, nothing shows that records may be lost.
         if leader == own_id
@@ -240,6 +286,23 @@ impl<E: Env> LogComparison<E> {
             partition_epoch: registration.partition_epoch,
             ..PartitionData::default()
         })
+    }
+
+    /// The longest log among a majority of the last ISR, if those replicas have proofs.
+    fn longest_proven(
+        &self,
+        image: &MetadataImage,
+        partition: &Partition<E>,
+        ends: &BTreeMap<NodeId, LogEnds>,
+    ) -> Option<(NodeId, Offset)> {
+        let own = (self.node.config.node_id, self.proofs.proven_end(partition)?);
+        let others = Vec::from_iter(self.witnesses_of(partition).into_iter().map(|broker| {
+            // The controller would refuse a handover to a broker that is fenced.
+            let is_active = image.cluster.brokers.get(&broker).is_some_and(|it| it.is_active());
+            let end = ends.get(&broker).and_then(|ends| ends.proven.get(&partition.topic_partition));
+            (broker, end.copied().filter(|_| is_active))
+        }));
+        replication::longest_proven_log(own, &others)
     }
 
     async fn send_proposals(&self, topics: Vec<TopicData>) {
@@ -287,12 +350,15 @@ impl<E: Env> LogComparison<E> {
     }
 }
 
-fn log_ends(response: &ListOffsetsResponse) -> LogEnds {
-    let mut ends = LogEnds::new();
+fn log_ends(response: &ListOffsetsResponse) -> BTreeMap<TopicPartition, ProvenEnd> {
+    let mut ends = BTreeMap::new();
     for topic in &response.topics {
         for result in topic.partitions.iter().filter(|result| result.error_code == ErrorCode::None.code()) {
             let partition = TopicPartition::new(&*topic.name, PartitionIndex(result.partition_index));
-            ends.insert(partition, Offset(result.offset));
+            ends.insert(
+                partition,
+                ProvenEnd { epoch: LeaderEpoch(result.leader_epoch), offset: Offset(result.offset) },
+            );
         }
     }
     ends

@@ -17,6 +17,8 @@ pub(crate) const LATEST: i64 = -1;
 pub(crate) const EARLIEST: i64 = -2;
 /// The ListOffsets timestamp for the last record that is uploaded to the bucket.
 pub(crate) const LATEST_TIERED: i64 = -5;
+/// Ottla's own ListOffsets timestamp for the end of a log that has a [proof](super::fsync_proofs).
+pub(crate) const PROVEN_END: i64 = -20_000;
 /// The ListOffsets replica id that any replica responds to, not only the leader (Kafka's debugging replica id).
 pub(crate) const ANY_REPLICA: i32 = -2;
 

@@ -6,6 +6,7 @@
 //!
 //! Last, the batches for a client that seeks or retries are [verified](super::read_positions).
 
+mod fillers;
 mod partition_query;
 mod partition_read;
 
@@ -201,7 +202,8 @@ async fn read_all<E: Env>(
         let watcher = context.watcher(index);
         let query =
             PartitionQuery { replicas, fetch, conditions, watcher, bytes_left, at_least_one, peeks: false };
-        let read = query.read().await;
+        let read =
+            if conditions.needs_records { fillers::read_past(&query).await } else { query.read().await };
 
         if read.size_bytes > 0 {
             bytes_left = bytes_left.saturating_sub(read.size_bytes);

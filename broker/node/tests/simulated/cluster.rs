@@ -19,6 +19,7 @@ mod liveness;
 mod log_lines;
 mod metadata_log;
 mod mirror;
+mod missing_node;
 mod nearest_replica;
 mod network_faults;
 mod offsets;

@@ -81,6 +81,7 @@ impl<E: Env> Log<E> {
         producer_check?;
 
         if matches!(batch.origin, Origin::Client) {
+            self.check_first_sequence(&batch.header)?;
             self.admit_producer(&batch.header)?;
         }
         if batch.header.attributes.is_transactional() {
@@ -89,6 +90,20 @@ impl<E: Env> Log<E> {
         self.check_space(batch.bytes.len() as u64)?;
 
         self.write_as_leader(batch, epoch, pages)
+    }
+
+    /// A producer that the log does not know may start at any sequence number, because its state may have expired. In a log
+    /// that has never had a record it has not: its first batch was refused, for example before this broker knew the topic.
+    /// Storing the second would make the retry of the first out of order for good (KAFKA-15591).
+    fn check_first_sequence(&self, batch: &BatchHeader) -> Result<(), AppendError> {
+        if self.log_end_offset > Offset(0) || !batch.has_producer_id() || batch.base_sequence == 0 {
+            return Ok(());
+        }
+        Err(AppendError::OutOfOrderSequence {
+            producer_id: batch.producer_id,
+            first_sequence: batch.base_sequence,
+            last_sequence: -1,
+        })
     }
 
     /// The response to the retry of a batch that was appended as `original`.

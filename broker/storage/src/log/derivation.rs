@@ -186,7 +186,7 @@ impl Derivation {
 }
 
 /// Whether a batch only closes a gap in the offsets.
-pub(crate) fn is_filler(header: &BatchHeader) -> bool {
+pub fn is_filler(header: &BatchHeader) -> bool {
     header.record_count == 0 && !header.has_producer_id()
 }
 

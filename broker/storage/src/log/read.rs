@@ -48,6 +48,8 @@ pub struct ReadSlice<F> {
     pub end_offset: Offset,
     /// Whether the batches come from a segment before the active one: a fetch need not wait for more of them.
     pub is_from_older_segment: bool,
+    /// Whether a [filler](crate::is_filler) may be among the batches.
+    pub may_have_fillers: bool,
     /// The log's offsets when it was read.
     pub log_start_offset: Offset,
     /// See [`Log::high_watermark`].
@@ -145,6 +147,7 @@ impl<E: Env> Log<E> {
             first_offset: None,
             end_offset: offset,
             is_from_older_segment: false,
+            may_have_fillers: false,
             log_start_offset: self.log_start_offset,
             high_watermark: self.high_watermark,
             last_stable_offset: self.last_stable_offset(),
@@ -228,6 +231,8 @@ impl<E: Env> Log<E> {
             first_offset: Some(start.offset),
             end_offset: end.offset,
             is_from_older_segment: !self.is_active(index),
+            // What a verification will find is not known yet.
+            may_have_fillers: self.segments[index].has_fillers || !is_verified,
             unverified,
             ..self.empty_slice(offset)
         })

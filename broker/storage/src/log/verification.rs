@@ -20,6 +20,8 @@ pub(crate) struct VerifiedBatches {
     pub intact: Range<u64>,
     /// Whether one of the intact batches is transactional.
     pub has_transactions: bool,
+    /// Whether one of them is a filler.
+    pub has_fillers: bool,
     /// The positions from the first corrupt batch on, if there is one.
     pub suspect: Option<Range<u64>>,
 }
@@ -154,6 +156,7 @@ impl<E: Env> Log<E> {
 
         let segment = &mut self.segments[index];
         segment.has_transactions |= batches.has_transactions;
+        segment.has_fillers |= batches.has_fillers;
         if !batches.intact.is_empty() {
             segment.verified.insert(batches.intact);
         }

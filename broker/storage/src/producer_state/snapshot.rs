@@ -88,7 +88,7 @@ impl ProducerState {
     pub fn from_snapshot(bytes: &[u8]) -> Result<ProducerState, SnapshotError> {
         check_header(bytes)?;
 
-        let mut producers: BTreeMap<ProducerId, ProducerEntry> = BTreeMap::new();
+        let mut producers: BTreeMap<ProducerId, Box<ProducerEntry>> = BTreeMap::new();
         for entry in bytes[HEADER_BYTES..].chunks_exact(ENTRY_BYTES).map(SnapshotEntry::decode) {
             let mut producer = ProducerEntry {
                 last_timestamp: entry.timestamp,
@@ -103,7 +103,7 @@ impl ProducerState {
                 producer.batches = earlier.map(|earlier| earlier.batches).unwrap_or_default();
                 producer.push(batch);
             }
-            producers.insert(entry.producer_id, producer);
+            producers.insert(entry.producer_id, Box::new(producer));
         }
 
         let open_transactions =

@@ -170,6 +170,51 @@ fn a_marker_ends_the_transaction_of_its_producer() {
 }
 
 #[test]
+fn a_batch_of_an_ended_transaction_is_no_original() {
+    let transactional = |sequence, offset| {
+        let mut builder = BatchBuilder::new()
+            .base_offset(Offset(offset))
+            .producer(ProducerId(1), ProducerEpoch(0), sequence)
+            .transactional(true);
+        builder.push(TimestampMs(1000), None, Some(b"v"), &[]);
+        BatchHeader::parse(&builder.build()).unwrap()
+    };
+
+    for is_commit in [false, true] {
+        let mut state = ProducerState::default();
+        assert_eq!(append(&mut state, transactional(0, 0)), APPENDED);
+        assert_eq!(append(&mut state, transactional(0, 1)), Ok(Accepted::Duplicate { first_offset: 0 }));
+
+        let marker = TransactionMarker {
+            producer_id: ProducerId(1),
+            producer_epoch: ProducerEpoch(0),
+            coordinator_epoch: CoordinatorEpoch(0),
+            is_commit,
+            has_bumped_epoch: false,
+        }
+        .to_batch(TimestampMs(1000));
+        let header = BatchHeader { base_offset: Offset(1), ..BatchHeader::parse(&marker).unwrap() };
+        state.apply(&header, &marker[records::BATCH_HEADER_SIZE_BYTES..]);
+        assert_eq!(append(&mut state, transactional(0, 2)), OUT_OF_ORDER);
+
+        // The same holds within the next transaction, and after a restart.
+        assert_eq!(append(&mut state, transactional(1, 2)), APPENDED);
+        let mut state = ProducerState::from_snapshot(&state.to_snapshot()).unwrap();
+        assert_eq!(append(&mut state, transactional(0, 3)), OUT_OF_ORDER);
+        assert_eq!(append(&mut state, transactional(1, 3)), Ok(Accepted::Duplicate { first_offset: 2 }));
+    }
+}
+
+#[test]
+fn an_entry_and_its_reserve_fit_into_what_the_pool_counts() {
+    // A node of the tree has eleven slots, of which ascending keys fill six.
+    let in_tree = (11 * size_of::<(ProducerId, Box<ProducerEntry>)>() + 16) / 6;
+    let batches = (BATCH_COUNT_MAX * size_of::<ProducedRange>()).next_multiple_of(16);
+    let entry_bytes = in_tree + size_of::<ProducerEntry>().next_multiple_of(16) + batches;
+    assert!(entry_bytes * 9 / 8 <= crate::ProducerPool::ENTRY_BYTES, "an entry takes {entry_bytes} bytes");
+}
+
+#[test]
 fn a_snapshot_is_byte_for_byte_kafkas() {
     // What Apache Kafka 4.3.1 wrote after 1,000 records of producer 0 in one batch, apart from checksum and time.
     let mut state = ProducerState::default();

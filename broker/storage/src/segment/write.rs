@@ -140,6 +140,7 @@ impl Segment {
             self.time_coverage = TimeCoverage::Partial;
         }
         self.has_transactions |= batch.is_transactional;
+        self.has_fillers |= batch.is_filler;
 
         let largest = self.largest.get_or_insert(NO_LARGEST);
         if batch.max_timestamp > largest.timestamp {
@@ -280,6 +281,7 @@ impl Segment {
         self.largest = scanned.largest;
         self.time_coverage = scanned.time_coverage;
         self.has_transactions |= scanned.has_transactions;
+        self.has_fillers |= scanned.has_fillers;
         self.first_timestamp = scanned.first_timestamp;
         self.indexed_timestamp = scanned.indexed_timestamp;
         self.bytes_since_index_entry = scanned.bytes_since_index_entry;

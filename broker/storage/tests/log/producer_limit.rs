@@ -50,7 +50,7 @@ fn known(log: &TestLog) -> Vec<i64> {
 #[test]
 fn only_idle_producers_without_a_transaction_are_evicted_and_recovery_leaves_them_out() {
     simulate(|env| async move {
-        let (log, pool) = open_in_pool(&env, 16).await;
+        let (log, pool) = open_in_pool(&env, 14).await;
         send(&log, batch(0, 0).transactional(true)).await.unwrap();
         fill(&log, 1..14).await;
         evict(&log);
@@ -72,7 +72,7 @@ fn only_idle_producers_without_a_transaction_are_evicted_and_recovery_leaves_the
 
         drop(log);
         assert_eq!(pool.counts().entries, 0);
-        let (log, pool) = open_in_pool(&env, 16).await;
+        let (log, pool) = open_in_pool(&env, 14).await;
         assert_eq!((known(&log), pool.counts().entries), (vec![0, 1, 14], 3));
     });
 }
@@ -80,7 +80,7 @@ fn only_idle_producers_without_a_transaction_are_evicted_and_recovery_leaves_the
 #[test]
 fn the_abort_of_a_throttled_producer_takes_no_memory_and_still_fences_its_late_batch() {
     simulate(|env| async move {
-        let (log, pool) = open_in_pool(&env, 16).await;
+        let (log, pool) = open_in_pool(&env, 14).await;
         fill(&log, 0..14).await;
         let append =
             async |batch| ottla_storage::append_as_leader(&log.log, &batch, || Some(LeaderEpoch(4))).await;
@@ -120,9 +120,9 @@ fn the_abort_of_a_throttled_producer_takes_no_memory_and_still_fences_its_late_b
 #[test]
 fn a_restart_neither_frees_the_pool_nor_forgets_a_producer() {
     simulate(|env| async move {
-        fill(&open_in_pool(&env, 16).await.0, 0..14).await;
+        fill(&open_in_pool(&env, 14).await.0, 0..14).await;
 
-        let (log, _) = open_in_pool(&env, 16).await;
+        let (log, _) = open_in_pool(&env, 14).await;
         evict(&log);
         assert!(is_throttled(&log, batch(14, 0)).await);
         assert!(send(&log, batch(0, 0)).await.unwrap().is_duplicate);
@@ -130,9 +130,35 @@ fn a_restart_neither_frees_the_pool_nor_forgets_a_producer() {
 }
 
 #[test]
-fn producers_that_reuse_the_truncated_offsets_of_evicted_ones_are_recovered() {
+fn a_pool_that_is_half_full_has_room_for_the_successors_of_all_its_producers() {
+    simulate(|env| async move {
+        let (log, pool) = open_in_pool(&env, 80).await;
+        fill(&log, 0..40).await;
+        assert!(!pool.is_over_half());
+
+        fill(&log, 40..80).await;
+        assert!(send(&log, batch(0, 0)).await.unwrap().is_duplicate, "no old producer was evicted");
+        assert!(pool.is_full());
+    });
+}
+
+#[test]
+fn the_second_batch_does_not_overtake_the_first_in_a_log_without_records() {
     simulate(|env| async move {
         let (log, _) = open_in_pool(&env, 16).await;
+        assert!(matches!(send(&log, batch(7, 1)).await, Err(AppendError::OutOfOrderSequence { .. })));
+        send(&log, batch(7, 0)).await.unwrap();
+        send(&log, batch(7, 1)).await.unwrap();
+
+        // This producer's state may have expired.
+        send(&log, batch(8, 5)).await.unwrap();
+    });
+}
+
+#[test]
+fn producers_that_reuse_the_truncated_offsets_of_evicted_ones_are_recovered() {
+    simulate(|env| async move {
+        let (log, _) = open_in_pool(&env, 14).await;
         fill(&log, 0..14).await;
         evict(&log);
         env.sleep(PRODUCER_IDLE_MIN).await;
@@ -141,7 +167,7 @@ fn producers_that_reuse_the_truncated_offsets_of_evicted_ones_are_recovered() {
         ottla_storage::truncate_to(&log.log, Offset(2), || true).await.unwrap();
         fill(&log, 20..21).await;
         drop(log);
-        assert!(known(&open_in_pool(&env, 16).await.0).contains(&20));
+        assert!(known(&open_in_pool(&env, 14).await.0).contains(&20));
     });
 }
 

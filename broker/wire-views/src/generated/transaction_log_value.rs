@@ -32,6 +32,9 @@ impl Json for TransactionLogValue {
             object
                 .insert("clientTransactionVersion".to_owned(), self.client_transaction_version.json(version));
         }
+        if version == 1 && self.last_producer_epoch != -1 {
+            object.insert("lastProducerEpoch".to_owned(), self.last_producer_epoch.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -50,6 +53,7 @@ impl Sample for TransactionLogValue {
             transaction_last_update_timestamp_ms: Sample::sample(random, version),
             transaction_start_timestamp_ms: Sample::sample(random, version),
             client_transaction_version: if version == 1 { Sample::sample(random, version) } else { 0 },
+            last_producer_epoch: -1,
         }
     }
 }

@@ -6,6 +6,9 @@ use super::names;
 use super::schema::{Field, Kind, Schema, Type};
 use super::types::{self, BANNER};
 
+/// Tags from this one on are Ottla's own.
+const OWN_TAG_MIN: u32 = 20_000;
+
 /// The file of one message.
 pub fn file(schema: &Schema) -> String {
     let mut out = String::from(BANNER);
@@ -57,6 +60,8 @@ fn write_struct(out: &mut String, name: &str, fields: &[Field]) {
         };
 
         let value = match types::version_check(field) {
+            // Apache Kafka could not show such a field, so no instance has it.
+            _ if field.tag >= Some(OWN_TAG_MIN) => types::default_value(field),
             None => value,
             Some(check) => format!("if {check} {{ {value} }} else {{ {} }}", types::default_value(field)),
         };

@@ -15,6 +15,7 @@ pub struct TransactionLogValue {
     pub transaction_last_update_timestamp_ms: i64,
     pub transaction_start_timestamp_ms: i64,
     pub client_transaction_version: i16,
+    pub last_producer_epoch: i16,
 }
 
 impl Default for TransactionLogValue {
@@ -31,6 +32,7 @@ impl Default for TransactionLogValue {
             transaction_last_update_timestamp_ms: 0,
             transaction_start_timestamp_ms: 0,
             client_transaction_version: 0,
+            last_producer_epoch: -1,
         }
     }
 }
@@ -54,6 +56,7 @@ impl Message for TransactionLogValue {
         let transaction_last_update_timestamp_ms = d.i64()?;
         let transaction_start_timestamp_ms = d.i64()?;
         let mut client_transaction_version = 0;
+        let mut last_producer_epoch = -1;
         if flexible {
             d.tagged_fields(|d, tag| {
                 match tag {
@@ -61,6 +64,7 @@ impl Message for TransactionLogValue {
                     1 => next_producer_id = d.i64()?,
                     3 => next_producer_epoch = d.i16()?,
                     2 => client_transaction_version = d.i16()?,
+                    20000 => last_producer_epoch = d.i16()?,
                     _ => return Ok(false),
                 }
                 Ok(true)
@@ -78,6 +82,7 @@ impl Message for TransactionLogValue {
             transaction_last_update_timestamp_ms,
             transaction_start_timestamp_ms,
             client_transaction_version,
+            last_producer_epoch,
         })
     }
 
@@ -120,16 +125,24 @@ impl Message for TransactionLogValue {
                 version,
             });
         }
+        if version < 1 && self.last_producer_epoch != -1 {
+            return Err(EncodeError::FieldAbsent {
+                field: "TransactionLogValue.last_producer_epoch",
+                version,
+            });
+        }
         if flexible {
             let has_previous_producer_id = self.previous_producer_id != -1;
             let has_next_producer_id = self.next_producer_id != -1;
             let has_client_transaction_version = self.client_transaction_version != 0;
             let has_next_producer_epoch = self.next_producer_epoch != -1;
+            let has_last_producer_epoch = self.last_producer_epoch != -1;
             e.unsigned_varint(
                 u32::from(has_previous_producer_id)
                     + u32::from(has_next_producer_id)
                     + u32::from(has_client_transaction_version)
-                    + u32::from(has_next_producer_epoch),
+                    + u32::from(has_next_producer_epoch)
+                    + u32::from(has_last_producer_epoch),
             );
             if has_previous_producer_id {
                 e.tagged_field(0, |e| {
@@ -152,6 +165,12 @@ impl Message for TransactionLogValue {
             if has_next_producer_epoch {
                 e.tagged_field(3, |e| {
                     e.i16(self.next_producer_epoch);
+                    Ok(())
+                })?;
+            }
+            if has_last_producer_epoch {
+                e.tagged_field(20000, |e| {
+                    e.i16(self.last_producer_epoch);
                     Ok(())
                 })?;
             }

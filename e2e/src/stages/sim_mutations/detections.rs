@@ -102,6 +102,10 @@ pub fn detecting_test(mistake: Mistake) -> Test {
             Node.test("cluster::metadata_log::a_deposed_controller_does_not_acknowledge_its_uncommitted_write"),
 
         // Replication
+        Mistake::FillersAreServedAsTheyAre =>
+            Node.test("cluster::mirror::a_client_that_moves_only_past_records_reads_a_copy_to_its_end"),
+        Mistake::AnyRestartedReplicaProvesFsync =>
+            Node.test("cluster::missing_node::a_replica_without_a_proof_does_not_count"),
         Mistake::ThrottledFetchSleepsOn =>
             Node.test("cluster::one_follower::a_throttled_follower_continues_as_soon_as_its_rate_allows"),
         Mistake::HeartbeatsKeepASilentConnection =>
@@ -170,6 +174,8 @@ pub fn detecting_test(mistake: Mistake) -> Test {
             StorageLog.test("a_flush_syncs_only_what_has_changed"),
         Mistake::FetchedEpochsAreNotFlushed =>
             StorageLog.test("a_flush_is_due_by_messages_and_by_time"),
+        Mistake::EndedTransactionHasOriginals =>
+            Storage.test("producer_state::tests::a_batch_of_an_ended_transaction_is_no_original"),
         Mistake::SequenceGapIsAccepted =>
             Storage.test("producer_state::tests::the_last_five_batches_are_duplicates_and_older_ones_are_out_of_order"),
         Mistake::OldBatchesAreReadUnchecked =>

@@ -61,6 +61,9 @@ const UNSEARCHED_MISTAKES: &[Mistake] = &[
     Mistake::HoldJudgesByNewestTimestamp,
     Mistake::HoldEndsByAgeAtRestore,
     Mistake::HeadIsNotRebuilt,
+    Mistake::AnyRestartedReplicaProvesFsync,
+    Mistake::EndedTransactionHasOriginals,
+    Mistake::FillersAreServedAsTheyAre,
     Mistake::LogFollowsAnotherOwnersStart,
 ];
 /// The percentage of their mistakes that the basic and queue workloads must find.

@@ -85,3 +85,24 @@ fn a_failed_check_affects_the_health_and_a_forbidden_one_does_not() {
     assert!(problem(ErrorCode::RequestTimedOut).affects_health());
     assert_eq!(problem(ErrorCode::ClusterAuthorizationFailed).severity, Severity::NotChecked);
 }
+
+#[test]
+fn brokers_with_the_same_problem_share_an_entry_and_an_old_one_is_not_checked() {
+    let full = client::BrokerProblem {
+        reason: "ProducerIdsRefused".to_owned(),
+        is_error: true,
+        message: "full".to_owned(),
+    };
+    let reports =
+        [Ok(vec![full.clone()]), Ok(vec![full]), Ok(Vec::new()), Err(Unread::Unsupported(String::new()))];
+    let problems = sorted(own::from_reports((1..).map(model::NodeId).zip(reports).collect()));
+
+    let entries = Vec::from_iter(problems.iter().map(|problem| (problem.severity, problem.message.as_str())));
+    assert_eq!(
+        entries,
+        [
+            (Severity::Error, "brokers 1, 2: full"),
+            (Severity::NotChecked, "cannot check the brokers' own problems: this needs Ottla 0.5.0 or later")
+        ]
+    );
+}

@@ -37,7 +37,18 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
     let metadata = client.all_topics().await?;
     let declared = nearby::declared(&cluster.cluster_id);
     let limit = client.config().request_timeout.min(CHECK_TIME_MAX);
-    let (quorum, reassignments, unresponsive, lags, tiering, policies, log_dirs, min_isr, service_problems) = tokio::join!(
+    let (
+        quorum,
+        reassignments,
+        unresponsive,
+        lags,
+        tiering,
+        policies,
+        log_dirs,
+        min_isr,
+        own_problems,
+        service_problems,
+    ) = tokio::join!(
         client.describe_quorum(),
         client.list_partition_reassignments(),
         crate::nodes::unresponsive(client),
@@ -46,6 +57,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
         admin::policies::summary(client),
         replicas::log_dirs(client, &metadata, limit),
         replicas::min_isr(client, &metadata, limit),
+        problems::own::read(client, &metadata, limit),
         service_problems(client, &metadata, &declared.connects, limit),
     );
     let quorum = quorum.map_err(Unread::from);
@@ -81,7 +93,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
         tiering: &tiering,
         quorum: &quorum,
     });
-    let problems = declared.merge([broker_problems, service_problems].concat());
+    let problems = declared.merge([broker_problems, own_problems, service_problems].concat());
     let in_sync = format!("{}; all partitions are in sync", counted(cluster.brokers.len(), "active broker"));
     let (health, cause) = health(&problems);
 

@@ -26,6 +26,7 @@ pub struct LastChecks(Mutex<Option<Checks>>);
 struct Checks {
     finished: Instant,
     quorum: Result<Quorum, Unread>,
+    own: Vec<Problem>,
     services: Vec<Problem>,
 }
 
@@ -47,7 +48,7 @@ pub async fn all(call: &Call<'_>, snapshot: &Snapshot, declared: Declared) -> Ve
         quorum: &checks.quorum,
     });
 
-    declared.merge([broker_problems, checks.services, outgoing_links(call).await].concat())
+    declared.merge([broker_problems, checks.own, checks.services, outgoing_links(call).await].concat())
 }
 
 /// Under `ottla up` a link has no status, so its source knows only that it exists.
@@ -80,11 +81,12 @@ async fn check(call: &Call<'_>, snapshot: &Snapshot, declared: &[Storage]) -> Ch
         connect: &call.session.connect,
         limit: CHECK_TIME_MAX,
     };
-    let (quorum, services) = tokio::join!(
+    let (quorum, own, services) = tokio::join!(
         within(&call.client, CHECK_TIME_MAX, call.client.describe_quorum()),
+        problems::own::read(&call.client, &snapshot.metadata, CHECK_TIME_MAX),
         problems::services::read(&call.client, &search)
     );
-    last.insert(Checks { finished: Instant::now(), quorum, services }).clone()
+    last.insert(Checks { finished: Instant::now(), quorum, own, services }).clone()
 }
 
 /// Reads the resources, if the console has any and the user may see them.

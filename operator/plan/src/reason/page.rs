@@ -18,6 +18,8 @@ an event. |
 responds, enough in-sync replicas and disk space. An outage is reported after 10 s. |
 | `StorageHealthy` | clusters | `False` while a PersistentVolumeClaim (PVC) is nearly full or full. |
 | `ReplicasInSync` | clusters | `False` while a replica is outside its ISR, with the cause. |
+| `BrokersHealthy` | clusters | Present, and `False`, while brokers report a problem of their own. `Ready` stays \
+`True`. |
 | `ReplicasSpread` | clusters | `False` while replicas or voters share a Kubernetes node. Only a warning. \
 |
 | `RemoteStorageReady` | clusters | Present with a bucket; `True` when every broker can use it. It affects \

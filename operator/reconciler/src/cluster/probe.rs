@@ -13,7 +13,7 @@ use client::{
 use env::Env;
 use futures::future::join_all;
 use model::{NodeId, TopicPartition};
-use plan::cluster::{DiskSpace, Probe, ProbedLag, ProbedPartition, Target};
+use plan::cluster::{DiskSpace, Probe, ProbedLag, ProbedPartition, ProbedProblem, Target};
 
 /// How long the nodes have to respond, and then one broker to report the partitions.
 const STEP_TIMEOUT: Duration = Duration::from_secs(4);
@@ -28,6 +28,7 @@ struct Responses {
     has_responded: bool,
     broker_error: Option<String>,
     lags: Option<Vec<ProbedLag>>,
+    problems: Option<Vec<ProbedProblem>>,
     voters: Option<BTreeSet<i32>>,
     volumes: Option<Vec<Option<DiskSpace>>>,
     bucket: Option<BucketState>,
@@ -67,6 +68,7 @@ pub(super) async fn probe<E: Env>(
         };
         probe.broker_error = probe.broker_error.or(responses.broker_error);
         probe.lags.extend(responses.lags.map(|lags| (target.node_id, lags)));
+        probe.problems.extend(responses.problems.map(|problems| (target.node_id, problems)));
         probe.volumes.extend(responses.volumes.map(|volumes| (target.node_id, volumes)));
         probe
             .buckets
@@ -132,6 +134,17 @@ async fn ask<E: Env>(client: &Client<E>, target: &Target, responses: &mut Respon
 
     let lags = client.describe_follower_lag(NodeId(target.node_id)).await.ok();
     responses.lags = lags.map(|lags| lags.into_iter().map(probed_lag).collect());
+
+    responses.problems = match client.describe_broker_problems(NodeId(target.node_id)).await {
+        Ok(problems) => Some(problems.into_iter().map(probed_problem).collect()),
+        // An older image reports none, so that the condition ends after a downgrade.
+        Err(ClientError::Unsupported { .. }) => Some(Vec::new()),
+        Err(_) => None,
+    };
+}
+
+fn probed_problem(problem: client::BrokerProblem) -> ProbedProblem {
+    ProbedProblem { reason: problem.reason, is_error: problem.is_error, message: problem.message }
 }
 
 fn probed_lag(lag: FollowerLag) -> ProbedLag {

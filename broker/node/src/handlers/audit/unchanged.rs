@@ -23,6 +23,7 @@ no_changes!(
     DescribeClusterRequest,
     DescribeConfigsRequest,
     DescribeDelegationTokenRequest,
+    DescribeBrokerProblemsRequest,
     DescribeFollowerLagRequest,
     DescribeGroupsRequest,
     DescribeLogDirsRequest,

@@ -66,6 +66,7 @@ on_cluster!(EnvelopeRequest: ClusterAction);
 
 on_cluster!(DescribeQuorumRequest: Describe, error_message);
 on_cluster!(DescribeTrafficRequest: Describe, error_message);
+on_cluster!(DescribeBrokerProblemsRequest: Describe, error_message);
 on_cluster!(DescribeFollowerLagRequest: Describe, error_message);
 on_cluster!(ManageBackupRequest: Alter, error_message);
 on_cluster!(RestoreTopicRequest: Alter, error_message);

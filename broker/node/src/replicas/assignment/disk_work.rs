@@ -138,6 +138,7 @@ impl<E: Env> Assigner<E> {
 
         logs.unopened.set_busy(&topic_partition, /* is_busy */ false);
         let partition = partition?;
+        self.replicas.fsync_proofs.forget(&partition);
         logs.table.insert(topic_partition.clone(), topic_id, Arc::clone(&partition));
 
         let has_failed_before = logs.unopened.remove(&topic_partition);

@@ -78,12 +78,12 @@ impl<E: Env> Partition<E> {
     }
 
     /// An unreadable part of a file counts as corruption, which another replica can repair.
-    fn read_error(&self, offset: Offset, error: std::io::Error) -> ReadError {
+    pub(crate) fn read_error(&self, offset: Offset, error: std::io::Error) -> ReadError {
         let error = StorageError::during("read", &self.dir())(error);
         if error.is_unreadable() { self.corruption(offset, &error) } else { ReadError::Storage(error) }
     }
 
-    fn corruption(&self, offset: Offset, cause: &dyn std::fmt::Display) -> ReadError {
+    pub(crate) fn corruption(&self, offset: Offset, cause: &dyn std::fmt::Display) -> ReadError {
         let reason = format!("at offset {offset}: {cause}");
         ReadError::Corrupt { path: self.dir(), segment: offset, position: 0, reason }
     }

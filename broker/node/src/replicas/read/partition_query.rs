@@ -314,6 +314,7 @@ impl<E: Env> PartitionQuery<'_, E> {
                 let mut read = self.without_records(offsets);
                 read.size_bytes = batches.iter().map(|bytes| bytes.len() as u64).sum();
                 read.parts = batches.into_iter().map(Part::Bytes).collect();
+                read.may_have_fillers = true;
                 if self.conditions.isolation == IsolationLevel::ReadCommitted {
                     read.aborted = Some(aborted);
                 }

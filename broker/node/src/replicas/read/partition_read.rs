@@ -27,6 +27,8 @@ pub(crate) struct PartitionRead<E: Env> {
     pub(crate) aborted: Option<Vec<AbortedTransaction>>,
     pub(crate) parts: Vec<Part<FileOf<E>>>,
     pub(crate) size_bytes: u64,
+    /// Whether a [filler](storage::is_filler) may be among the batches.
+    pub(super) may_have_fillers: bool,
     /// The bytes that count towards `min_bytes`. A read that stops early at a limit, because only whole batches are
     /// returned, counts as much as Apache Kafka's response with a partial last batch.
     pub(crate) filled_bytes: u64,
@@ -54,6 +56,7 @@ impl<E: Env> PartitionRead<E> {
             aborted: None,
             parts: Vec::new(),
             size_bytes: 0,
+            may_have_fillers: false,
             filled_bytes: 0,
             ends_wait: true,
             end_offset: None,
@@ -96,6 +99,7 @@ impl<E: Env> PartitionRead<E> {
             aborted,
             parts: slice.parts,
             size_bytes: slice.size_bytes,
+            may_have_fillers: slice.may_have_fillers,
             filled_bytes,
             ends_wait: slice.is_from_older_segment,
             end_offset,

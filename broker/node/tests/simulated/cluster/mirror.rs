@@ -185,6 +185,83 @@ fn gaps_of_any_size_survive_crashes_and_are_not_taken_for_corruption() {
     }
 }
 
+/// The batches that a Fetch of `version` gets at `offset`.
+async fn fetch_headers(
+    client: &Client<SimEnv>,
+    offset: i64,
+    bytes_max: i32,
+    version: i16,
+) -> Vec<BatchHeader> {
+    let mut request = crate::fetch(offset);
+    request.topics[0].partitions[0].partition_max_bytes = bytes_max;
+    let mut response = leader(client).await.send(&request, version).unwrap().wait().await.unwrap();
+
+    let partition = response.responses.remove(0).partitions.remove(0);
+    assert_eq!(partition.error_code, 0);
+    let Some(wire::Records::Bytes(bytes)) = partition.records else { panic!("a response has its records") };
+    let checked =
+        records::Batches::new(&bytes).map(|batch| batch.and_then(|it| it.verify_crc().map(|()| it.header)));
+    checked.map(Result::unwrap).collect()
+}
+
+/// Reads as KafkaJS and kafka-go do, which continue after the last record. Returns the offsets of records and of markers.
+async fn read_past_records(client: &Client<SimEnv>, end: i64, bytes_max: i32) -> (Vec<i64>, Vec<i64>) {
+    let mut records = Vec::new();
+    let mut markers = Vec::new();
+    let mut offset = 0;
+    while offset < end {
+        let headers = fetch_headers(client, offset, bytes_max, 11).await;
+        assert!(
+            !headers.windows(2).any(|pair| pair.iter().all(|it| it.record_count == 0)),
+            "at {offset}: {headers:?}"
+        );
+        assert!(headers.iter().any(|header| header.record_count > 0), "stalled at {offset}: {headers:?}");
+
+        for header in headers.iter().filter(|header| header.record_count > 0) {
+            let offsets = if header.attributes.is_control() { &mut markers } else { &mut records };
+            offsets.push(header.base_offset.0);
+            offset = header.next_offset().0;
+        }
+    }
+    (records, markers)
+}
+
+#[test]
+fn a_client_that_moves_only_past_records_reads_a_copy_to_its_end() {
+    let (world, hosts) = new_world(1, 900);
+    world.block_on(async {
+        let client = start_all(&world, &hosts).await;
+        create_mirror(&world, &client, &[("segment.ms", "1000")]).await;
+
+        // Fillers are at the start of the log, in a row, at the end of a segment, and at the end of the log.
+        let mut end = append(&client, 0, batches(&[&[2]])).await;
+        end = append(&client, end, empty_batch(3..4)).await;
+        end = append(&client, end, empty_batch(6..7)).await;
+        end = append(&client, end, batches(&[&[9]])).await;
+        end = append(&client, end, empty_batch(10..11)).await;
+        world.sleep(2 * SECOND).await;
+        end = append(&client, end, batches(&[&[FAR + 900]])).await;
+        end = append(&client, end, empty_batch(end + 3..end + 5)).await;
+
+        for is_restarted in [false, true] {
+            if is_restarted {
+                hosts.iter().for_each(Host::kill);
+                hosts.iter().zip(NODES).for_each(|(host, node)| start(host, node));
+                wait_until_in_sync(&world, &client).await;
+            }
+            for bytes_max in [1, 200, 1 << 20] {
+                assert_eq!(
+                    read_past_records(&client, end, bytes_max).await,
+                    (vec![2, 9, FAR + 900], vec![end - 1])
+                );
+            }
+        }
+
+        let current = fetch_headers(&client, 3, 1, 12).await;
+        assert_eq!(current[0].record_count, 0, "later versions get the log as it is");
+    });
+}
+
 #[test]
 fn a_marked_topic_refuses_every_other_change_of_its_records() {
     let (world, hosts) = new_world(1, 120);

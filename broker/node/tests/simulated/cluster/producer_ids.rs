@@ -34,7 +34,7 @@ fn new_producers_are_throttled_until_others_are_idle() {
         for (host, node) in hosts.iter().zip(NODES) {
             format(host, node).await;
             let mut config = config(node);
-            config.memory.producer_state_bytes = 80 * ProducerPool::ENTRY_BYTES;
+            config.memory.producer_state_bytes = 70 * ProducerPool::ENTRY_BYTES;
             start_with_into(host, config, &nodes);
         }
         let entry_count =
@@ -42,15 +42,27 @@ fn new_producers_are_throttled_until_others_are_idle() {
         let client = client_of_all(&world, &NODES).await;
         create_on_two_nodes(&client, TOPIC, 1).await;
 
+        let reasons = async |client: &Client<SimEnv>| {
+            let problems = client.describe_broker_problems(NodeId(1)).await.unwrap();
+            Vec::from_iter(problems.into_iter().map(|problem| (problem.reason, problem.is_error)))
+        };
+
         for producer in 0..70 {
+            match producer {
+                35 => assert_eq!(reasons(&client).await, []),
+                36 => assert_eq!(reasons(&client).await, [("ProducerIdsAboveHalf".to_owned(), false)]),
+                _ => {}
+            }
             assert_eq!(first_batch(&client, producer).await, Ok(producer));
         }
+        assert_eq!(reasons(&client).await, [("ProducerIdsRefused".to_owned(), true)]);
         assert_eq!(first_batch(&client, 70).await, Err(ErrorCode::NotEnoughReplicas));
         assert_eq!(entry_count(), 2 * 70);
 
         create_on_two_nodes(&client, "quiet", 1).await;
         write(&client, "quiet", 0..1).await;
-        let lines = log.take();
+        let mut lines = log.take();
+        lines.retain(|line| !line.contains("more than half"));
         assert!(
             matches!(&lines[..], [line] if line.starts_with("WARN") && line.contains("numbers-0")),
             "{lines:?}"
@@ -59,5 +71,6 @@ fn new_producers_are_throttled_until_others_are_idle() {
         world.sleep(PRODUCER_IDLE_MIN + Duration::from_mins(1)).await;
         assert_eq!(first_batch(&client_of(&world, &NODES), 70).await, Ok(70));
         assert_eq!(entry_count(), 2 * 2, "the follower has evicted them too");
+        assert_eq!(reasons(&client_of(&world, &NODES)).await, []);
     });
 }

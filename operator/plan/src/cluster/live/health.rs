@@ -6,6 +6,7 @@
 
 mod availability;
 mod bucket;
+mod own_problems;
 mod recovery;
 mod replication;
 mod space;
@@ -29,6 +30,7 @@ use crate::{Health, Kind, ObjectId, Reason, conditions};
 pub use availability::Outage;
 pub(in crate::cluster) use bucket::bucket_condition;
 pub use bucket::{ProbedBucket, REMOTE_STORAGE_READY};
+pub use own_problems::ProbedProblem;
 pub(in crate::cluster) use recovery::{
     BACKUP_READY, DRILL, RESTORED, backup_status, makes_backups, recovery_conditions, restore_problem,
 };
@@ -45,9 +47,11 @@ const STORAGE_HEALTHY: &str = "StorageHealthy";
 const REPLICAS_SPREAD: &str = "ReplicasSpread";
 /// The condition that says why replicas are behind.
 const REPLICAS_IN_SYNC: &str = "ReplicasInSync";
+/// The condition that has what brokers report about themselves. It is present only while it is `False`.
+const BROKERS_HEALTHY: &str = "BrokersHealthy";
 /// The conditions that follow from probes.
-pub(in crate::cluster) const CONDITIONS: [&str; 4] =
-    [AVAILABLE, STORAGE_HEALTHY, REPLICAS_SPREAD, REPLICAS_IN_SYNC];
+pub(in crate::cluster) const CONDITIONS: [&str; 5] =
+    [AVAILABLE, STORAGE_HEALTHY, REPLICAS_SPREAD, REPLICAS_IN_SYNC, BROKERS_HEALTHY];
 /// How many pods, PVCs or Kubernetes nodes a message names.
 const NAME_COUNT_MAX: usize = 10;
 
@@ -66,6 +70,8 @@ pub struct Probe {
     pub partitions: Option<Vec<ProbedPartition>>,
     /// Why the replicas of each broker are behind.
     pub lags: BTreeMap<i32, Vec<ProbedLag>>,
+    /// What each broker reports about itself.
+    pub problems: BTreeMap<i32, Vec<ProbedProblem>>,
     /// The disk space of each broker's volumes, in their order; `None` for a volume whose space is unknown.
     pub volumes: BTreeMap<i32, Vec<Option<DiskSpace>>>,
     /// The brokers that have checked their bucket.
@@ -194,6 +200,7 @@ pub struct Assessment {
     /// `None` if the probe does not tell.
     spread: Option<Finding>,
     replication: Finding,
+    own_problems: own_problems::Report,
     /// The pods of the responding brokers that have a replica outside its ISR.
     lagging: BTreeSet<String>,
 }
@@ -249,6 +256,7 @@ impl Topology {
             spread: spread::assess(self, probe),
             bucket: bucket::report(self, probe),
             replication: replication::assess(self, probe),
+            own_problems: own_problems::assess(self, probe),
             lagging: replication::brokers_behind(probe)
                 .into_iter()
                 .filter(|id| probe.responding.contains(id))
@@ -332,7 +340,7 @@ impl Assessment {
 }
 
 /// The [`CONDITIONS`]. One that the assessment says nothing about keeps its previous value.
-pub(in crate::cluster) fn health_conditions(facts: &Facts) -> [Condition; 4] {
+pub(in crate::cluster) fn health_conditions(facts: &Facts) -> Vec<Condition> {
     let previous = &facts.status.conditions;
     let generation = facts.generation;
     let topology = Topology::from_facts(facts);
@@ -352,12 +360,24 @@ pub(in crate::cluster) fn health_conditions(facts: &Facts) -> [Condition; 4] {
     let restoring = restore::unfinished(facts)
         .filter(|_| topology.has_running_broker())
         .map(|_| Finding::new(false, Reason::Restoring, "clients are refused until the restore is complete"));
-    [
+    let mut conditions = vec![
         condition(AVAILABLE, restoring.as_ref().or_else(|| assessment?.availability(previous))),
         condition(STORAGE_HEALTHY, assessment.and_then(|assessment| assessment.space.finding.as_ref())),
         condition(REPLICAS_SPREAD, assessment.and_then(|assessment| assessment.spread.as_ref())),
         condition(REPLICAS_IN_SYNC, assessment.map(|assessment| &assessment.replication)),
-    ]
+    ];
+
+    let was_reported = previous.iter().any(|one| one.kind == BROKERS_HEALTHY);
+    match assessment.map(|assessment| &assessment.own_problems) {
+        Some(own_problems::Report::Found(finding)) => {
+            conditions.push(condition(BROKERS_HEALTHY, Some(finding)))
+        }
+        Some(own_problems::Report::Unknown) | None if was_reported => {
+            conditions.push(condition(BROKERS_HEALTHY, None))
+        }
+        _ => {}
+    }
+    conditions
 }
 
 /// Why a cluster with running brokers is not available, if it is not.
@@ -383,7 +403,7 @@ pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a
         match now.kind.as_str() {
             // The message names the PVCs.
             STORAGE_HEALTHY => now.status == "False" && was.is_none_or(|was| was.message != now.message),
-            REPLICAS_SPREAD | REMOTE_STORAGE_READY | BACKUP_READY => {
+            REPLICAS_SPREAD | BROKERS_HEALTHY | REMOTE_STORAGE_READY | BACKUP_READY => {
                 now.status == "False" && was.is_none_or(|was| was.reason != now.reason)
             }
             REPLICAS_IN_SYNC => {

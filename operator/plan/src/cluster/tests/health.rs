@@ -112,6 +112,35 @@ fn a_replica_that_is_behind_is_reported_with_its_brokers_explanation() {
 }
 
 #[test]
+fn a_brokers_own_problem_is_a_condition_until_that_broker_reports_its_end() {
+    let mut world = spread_nodes();
+    let problem = |reason: &str, is_error| crate::cluster::ProbedProblem {
+        reason: reason.to_owned(),
+        is_error,
+        message: format!("has {reason}"),
+    };
+    let mut probe = healthy();
+    probe.problems = [
+        (0, vec![problem("DurabilityDiffers", false)]),
+        (1, vec![problem("DurabilityDiffers", false), problem("ProducerIdsRefused", true)]),
+        (2, Vec::new()),
+    ]
+    .into();
+    observe(&mut world, &probe, Duration::ZERO);
+    let messages =
+        ["demo-nodes-1: has ProducerIdsRefused", "demo-nodes-0, demo-nodes-1: has DurabilityDiffers"];
+    assert_condition(&world, "BrokersHealthy", "False ProducerIdsRefused", &messages);
+
+    probe.problems = [(0, Vec::new()), (2, Vec::new())].into();
+    observe(&mut world, &probe, Duration::ZERO);
+    assert_condition(&world, "BrokersHealthy", "False ProducerIdsRefused", &messages);
+
+    probe.problems.insert(1, Vec::new());
+    observe(&mut world, &probe, Duration::ZERO);
+    assert!(world.condition("BrokersHealthy").is_none());
+}
+
+#[test]
 fn an_outage_is_reported_with_what_is_down_once_it_outlasts_a_failover() {
     let no_quorum = Probe { voters: None, partitions: None, ..without(&[1, 2]) };
     let mut under_min_isr = healthy();
