@@ -231,6 +231,11 @@ impl Link {
             reasons.push("keys that were deleted on the source could return (TombstonesAtRisk)".to_owned());
         }
 
+        let late_starts = report.warnings.iter().filter(|warning| warning.reason == Reason::CopyStartsLater);
+        // Up to its first semicolon, the message names the partition and the groups.
+        let causes = late_starts.filter_map(|warning| warning.message.split(';').next());
+        reasons.extend(causes.take(1).map(|cause| format!("{cause} (CopyStartsLater)")));
+
         if report.problem_count > 0 {
             let kinds: BTreeSet<_> = report.problems.iter().map(|problem| problem.reason).collect();
             let kinds: Vec<String> = kinds.iter().map(|reason| format!("{reason:?}")).collect();

@@ -40,7 +40,7 @@ use commit::{Stored, Transactions, WriterOutcome};
 pub(crate) use compare::differing;
 pub(crate) use convert::fuzz;
 use convert::{Contents, Converted};
-pub(crate) use observe::agrees;
+pub(crate) use observe::{agrees, configs};
 use start::Started;
 
 /// A partition whose writes are not acknowledged for this long is paused, and its buffer counts against a second

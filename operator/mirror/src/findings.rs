@@ -39,6 +39,9 @@ pub(crate) struct Finding {
     /// Whether no promotion begins while it stands, although it is only a warning.
     #[serde(default)]
     pub(crate) blocks_promotion: bool,
+    /// For `CopyStartsLater`: whether a new copy would keep the records that this one lacks.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) needs_new_copy: bool,
 }
 
 impl Finding {
@@ -60,12 +63,24 @@ impl Finding {
             offsets: (0, 0),
             is_final: false,
             blocks_promotion: false,
+            needs_new_copy: false,
         }
     }
 
     pub(crate) fn is_problem(&self) -> bool {
         use Reason::{RecordsLost, SourceChanged, SourceTruncated, TargetTruncated};
         matches!(self.reason, SourceChanged | SourceTruncated | TargetTruncated | RecordsLost)
+    }
+
+    /// Whether it is a warning that a promotion waits for. That is not stored with `CopyStartsLater`, because a worker of
+    /// an earlier release could never clear that.
+    pub(crate) fn holds_promotion(&self) -> bool {
+        self.blocks_promotion || self.reason == Reason::CopyStartsLater
+    }
+
+    /// Whether it is a warning that a new copy would end.
+    pub(crate) fn asks_for_new_copy(&self) -> bool {
+        self.needs_new_copy || self.reason == Reason::TombstonesAtRisk
     }
 
     /// Whether it is a warning that the link's `approval` clears.

@@ -20,7 +20,7 @@ use api::mirror_worker::{Problem, Reason};
 use client::{ClientError, ListedGroup, OffsetCommit, OffsetKind};
 use env::Env;
 use futures::{FutureExt, StreamExt, stream};
-use model::{ErrorCode, TopicPartition};
+use model::{ErrorCode, Instant, TopicPartition};
 
 use crate::clock::Now;
 use crate::flush::flush;
@@ -30,12 +30,14 @@ use crate::mm2;
 use crate::problem::{Side, for_link, some_of};
 use crate::returning::RETURNED_PREFIX;
 use crate::route::Route;
+use crate::starts::{self, GroupsBehind};
 use offset::{Copied, Translation};
 use pending::Pending;
 use translate::translate;
 use trust::Trust;
 
 const CONCURRENT_GROUPS: usize = 8;
+const NEW_COPY_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The most groups whose digests fit into a topic's mark.
 const DIGESTS_MAX: usize = 250;
 
@@ -45,6 +47,7 @@ pub(crate) struct Synced {
     pub(crate) problems: Vec<Problem>,
     warnings: Vec<Problem>,
     left_out: share::LeftOut,
+    behind: GroupsBehind,
     /// After the last copy of a promotion, by topic: [`crate::mark::Info::groups`].
     pub(crate) digests: BTreeMap<String, Vec<u32>>,
 }
@@ -95,7 +98,30 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
         // One failure may be a change of coordinator.
         let is_lasting = std::mem::replace(&mut was_failing, !problems.is_empty());
         link.monitor.set("groups", if is_lasting { problems } else { Vec::new() }, warnings);
-        link.env().sleep_until(started + interval).await;
+        wait_for_next_round(session, &routes, started + interval).await;
+    }
+}
+
+/// Waits until `due`. A new copy ends the wait, because its promotion is not known to be safe before its start is compared.
+async fn wait_for_next_round<E: Env>(
+    session: &Session<'_, E>,
+    known: &BTreeMap<String, Arc<Route>>,
+    due: Instant,
+) {
+    let env = session.link.env();
+    if !session.leads() || !session.link.keeps_offsets() {
+        return env.sleep_until(due).await;
+    }
+
+    let is_new = |route: &Arc<Route>| {
+        route.state != LinkState::Paused
+            && known.get(&route.source).is_none_or(|it| it.copy_id != route.copy_id)
+    };
+    while env.now() < due {
+        env.sleep_until(due.min(env.now() + NEW_COPY_CHECK_INTERVAL)).await;
+        if session.routes().await.values().any(is_new) {
+            return;
+        }
     }
 }
 
@@ -113,8 +139,28 @@ pub(crate) async fn sync_once<E: Env>(
     sync(session, routes, &mut Vec::new(), is_final).await
 }
 
-/// Copies the offsets in these topics once. `groups` is the last list of the source's, which is used if listing fails.
+/// Copies the offsets in these topics once, and compares the logs' starts. `groups` is the last list of the source's, which
+/// is used if listing fails.
 async fn sync<E: Env>(
+    session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
+    groups: &mut Vec<ListedGroup>,
+    is_final: bool,
+) -> Synced {
+    let mut synced = copy_all(session, routes, groups, is_final).boxed().await;
+
+    // At the final copy both clusters are read-only, and it is too late to stop.
+    if session.link.keeps_offsets() && !is_final {
+        let knows_all_groups = synced.problems.is_empty();
+        let compared = starts::compare(session, routes, &synced.behind, knows_all_groups).boxed().await;
+        synced
+            .problems
+            .extend(compared.err().map(|(side, error)| failure(side, "compare the log starts", &error)));
+    }
+    synced
+}
+
+async fn copy_all<E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
     groups: &mut Vec<ListedGroup>,

@@ -38,6 +38,7 @@ mod round_trips;
 mod route;
 mod scope;
 mod source_clients;
+mod starts;
 mod store;
 mod switch;
 mod tombstones;

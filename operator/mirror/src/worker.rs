@@ -193,7 +193,8 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
         state.base.workers = rank.count;
         state.partitions.retain(|partition, _| session.owns(partition));
         state.base.earlier_lags = stored_lags(session);
-        state.awaited = if session.leads() { vec!["peers", "configs", "acls"] } else { vec!["peers"] };
+        state.awaited =
+            if session.leads() { vec!["peers", "configs", "acls", "groups"] } else { vec!["peers"] };
     }
 
     let (draining, is_draining) = watch::channel(false);

@@ -226,6 +226,8 @@ pub enum Reason {
     RecordsSkipped,
     /// Warning: the source of a compacted topic may have removed tombstones before they were copied.
     TombstonesAtRisk,
+    /// Warning: the copy lacks records at its start that the source has, and that a group or its retention still needs.
+    CopyStartsLater,
     /// Warning: the copy may differ from its source, and the link cannot find out.
     CopyMayDiffer,
     /// Warning: the copy lost records, which were copied again at other offsets.

@@ -96,7 +96,8 @@ pub async fn fail_over(env: Machine, args: FailOver) -> CommandResult {
         note(&last_known_lag(&link, name));
     }
 
-    let at_risk = link.report.warnings.iter().filter(|warning| warning.reason == Reason::TombstonesAtRisk);
+    let lasting = [Reason::TombstonesAtRisk, Reason::CopyStartsLater];
+    let at_risk = link.report.warnings.iter().filter(|warning| lasting.contains(&warning.reason));
     for warning in
         at_risk.filter(|warning| warning.topic.as_ref().is_some_and(|topic| pending.contains(&topic)))
     {

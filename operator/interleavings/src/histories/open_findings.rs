@@ -32,24 +32,6 @@ pub struct Cause {
 /// The first entry that matches is a finding's cause.
 pub const OPEN: &[Cause] = &[
     Cause {
-        name: "policy-untiering-deletes-protected-topic",
-        fault: "A policy with allowDeletion: false lets tiering be turned off, which deletes the records that are only in the bucket.",
-        symptoms: &[ProtectedRecordsLost],
-        circumstances: &[Untiered],
-        mentions: "",
-        ends_history: false,
-        example: examples::policy_untiering_deletes_protected_topic,
-    },
-    Cause {
-        name: "mirror-failback-skips-unread-records",
-        fault: "A promotion is called safe although the copy starts after records that the source has.",
-        symptoms: &[GroupSkips, RecordsLost],
-        circumstances: &[CopyStartsLater],
-        mentions: "",
-        ends_history: false,
-        example: examples::mirror_failback_skips_unread_records,
-    },
-    Cause {
         name: "plan-misses-loss-at-promotion",
         fault: "After a switch, a KafkaTopic resets the retention that the link had copied, and no plan says so.",
         symptoms: &[RecordsLost],
@@ -86,15 +68,6 @@ pub const OPEN: &[Cause] = &[
         example: examples::restored_policy_outlives_git,
     },
     Cause {
-        name: "link-back-offers-no-new-copy",
-        fault: "If the source of a diverged topic is replaced, the link back asks for the approval of a new copy, and offers none.",
-        symptoms: &[Unsettled],
-        circumstances: &[],
-        mentions: "but offers no approval",
-        ends_history: true,
-        example: examples::link_back_offers_no_new_copy,
-    },
-    Cause {
         name: "revoked-user-restored",
         fault: "A rebuilt cluster has the logins and ACLs of its point, also those that were revoked since.",
         symptoms: &[RevokedAccessReturns, NotRevoked],
@@ -110,6 +83,9 @@ pub type Fixed = (&'static str, fn() -> History);
 
 /// These examples must have no finding.
 pub const FIXED: &[Fixed] = &[
+    ("policy-untiering-deletes-protected-topic", examples::policy_untiering_deletes_protected_topic),
+    ("link-back-offers-no-new-copy", examples::link_back_offers_no_new_copy),
+    ("mirror-failback-skips-unread-records", examples::mirror_failback_skips_unread_records),
     ("restore-commits-half-a-transaction", examples::restore_commits_half_a_transaction),
     ("exact-restore-splits-transaction", examples::exact_restore_splits_transaction),
     ("takeover-has-no-way-back", examples::takeover_has_no_way_back),

@@ -34,9 +34,13 @@ pub(super) struct Observed {
     pub(super) last_timestamp: Option<i64>,
 }
 
-type Configs = BTreeMap<String, Result<BTreeMap<String, String>, ClientError>>;
+pub(crate) type Configs = BTreeMap<String, Result<BTreeMap<String, String>, ClientError>>;
 
-async fn configs<E: Env>(client: &Client<E>, partitions: &[TopicPartition], keys: &[&str]) -> Configs {
+pub(crate) async fn configs<E: Env>(
+    client: &Client<E>,
+    partitions: &[TopicPartition],
+    keys: &[&str],
+) -> Configs {
     let topics: BTreeSet<&String> = partitions.iter().map(|partition| &partition.topic).collect();
     let resources: Vec<ConfigResource> = topics.into_iter().map(ConfigResource::topic).collect();
     let keys: Vec<String> = keys.iter().map(ToString::to_string).collect();

@@ -156,6 +156,10 @@ pub(super) async fn translate<'a, E: Env>(
             };
 
             let Some(mapped) = mapped else { continue };
+            if link.keeps_offsets() && source < log.start {
+                synced.behind.entry(topic_partition.clone()).or_default().insert(group.clone());
+            }
+
             let previous = stored.or_else(|| match progress {
                 _ if trust[&topic_partition] == Trust::Stopped => None,
                 None => unmoved.get(&target).map(|current| Copied(current.offset.0, current.offset.0, 0)),

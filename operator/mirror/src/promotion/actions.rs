@@ -20,7 +20,7 @@ use crate::route::Route;
 use crate::scope::Scope;
 use crate::switch::{change, wait_until_writable};
 use crate::topics::Round;
-use crate::{acls, configs, groups};
+use crate::{acls, configs, groups, starts};
 
 /// The steps of a round, and what has come of them so far.
 pub(super) struct Actions<'a, 's, E: Env> {
@@ -63,8 +63,16 @@ impl<'a, 's, E: Env> Actions<'a, 's, E> {
 
     /// Takes the steps that only change the mark of a copy.
     pub(super) async fn mark_copies(&mut self) {
+        // No new copy is offered once a promotion has begun, so the starts are compared first.
+        let beginning = routes_of(&self.taking(Step::Begin));
+        groups::sync_once(self.session, &beginning, /* is_final */ false).await;
+        let may_begin = starts::warnings(self.session, &beginning).is_empty();
+
         let mut changes = Vec::new();
         for step in [Step::Begin, Step::Cancel, Step::End] {
+            if step == Step::Begin && !may_begin {
+                continue;
+            }
             for candidate in self.taking(step) {
                 let mut info = candidate.info.clone();
                 info.is_promoting = step != Step::End;
@@ -109,7 +117,8 @@ impl<'a, 's, E: Env> Actions<'a, 's, E> {
         let mut due = self.taking(Step::Fence);
         if !due.is_empty() {
             // What would fail at the release must fail while the source is still writable.
-            let rehearsal = self.copy_settings(&due, SettingsCopy::BeforeFence).await;
+            let mut rehearsal = self.copy_settings(&due, SettingsCopy::BeforeFence).await;
+            rehearsal.problems.extend(starts::warnings(self.session, &routes_of(&due)));
             if !rehearsal.problems.is_empty() {
                 due.clear();
             }
@@ -222,10 +231,7 @@ impl<'a, 's, E: Env> Actions<'a, 's, E> {
     }
 
     async fn copy_settings(&self, topics: &[&Candidate], copy: SettingsCopy) -> groups::Synced {
-        let routes: BTreeMap<String, Arc<Route>> = topics
-            .iter()
-            .filter_map(|candidate| Some((candidate.copy.name.clone(), candidate.route.clone()?)))
-            .collect();
+        let routes = routes_of(topics);
 
         let mut failures = configs::sync_once(self.session, &routes).await;
         failures.extend(acls::sync_once(self.session, &self.round.routes).await.err());
@@ -235,6 +241,13 @@ impl<'a, 's, E: Env> Actions<'a, 's, E> {
         synced.problems.extend(failures);
         synced
     }
+}
+
+fn routes_of(topics: &[&Candidate]) -> BTreeMap<String, Arc<Route>> {
+    topics
+        .iter()
+        .filter_map(|candidate| Some((candidate.copy.name.clone(), candidate.route.clone()?)))
+        .collect()
 }
 
 fn lacks_only_a_fence(topic: &Topic) -> bool {

@@ -113,7 +113,7 @@ fn own_verdict<E: Env>(session: &Session<'_, E>, round: &Round, name: &str, info
     let findings = session.findings(&route.copy_id).all();
     let is_blocked = findings
         .iter()
-        .any(|finding| finding.is_problem() || (finding.blocks_promotion && !info.is_promoting));
+        .any(|finding| finding.is_problem() || (finding.holds_promotion() && !info.is_promoting));
     if is_blocked || state == Some(&TopicState::Failed) {
         return Some(Health::Stopped);
     }

@@ -139,14 +139,14 @@ pub(super) fn blocked_warning<E: Env>(
 
         // A problem says by itself that its topic is not promoted, and a warning does not.
         let mut findings = candidate.route.iter().flat_map(|route| session.findings(&route.copy_id).all());
-        findings.any(|finding| finding.blocks_promotion)
+        findings.any(|finding| finding.holds_promotion())
     };
     if blocking.is_empty() || !candidates.iter().any(waits_unexplained) {
         return None;
     }
 
     let message = format!(
-        "no topic is promoted while these have problems or may lack tombstones: {}; fix those, or to \
+        "no topic is promoted while these have problems, or may lack tombstones or records: {}; fix those, or to \
          promote the others alone, exclude these or fail them over in topics.overrides",
         some_of(blocking)
     );

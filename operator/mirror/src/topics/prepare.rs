@@ -107,14 +107,14 @@ pub(super) async fn prepare<E: Env>(
 
         if let (Some(own), Some(copy), Decision::Copy(_) | Decision::Refuse(_)) =
             (copies.get(topic.name.as_str()), copy, decision)
-            && own.stage == Stage::Mirroring
+            && matches!(own.stage, Stage::Mirroring | Stage::Adopting)
         {
             let findings = session.findings(&own.id).all();
-            let may_lack_tombstones = findings.iter().any(|it| it.reason == Reason::TombstonesAtRisk);
+            let is_incomplete = findings.iter().any(Finding::asks_for_new_copy);
             // The source is read-only during a promotion, and would stay so for the whole new copy.
             let is_promoting = facts.target.info(copy).is_some_and(|info| info.is_promoting);
             if findings.iter().any(Finding::is_problem)
-                || may_lack_tombstones && !is_promoting && matches!(decision, Decision::Copy(_))
+                || is_incomplete && !is_promoting && matches!(decision, Decision::Copy(_))
             {
                 diverged.push(Diverged { source: topic, copy, cause: Cause::Findings(own.id.clone()) });
             }

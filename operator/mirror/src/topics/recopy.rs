@@ -25,7 +25,7 @@ pub(super) enum Cause {
     Reversal(Box<Info>),
     /// The same, but it is read-only and can be truncated.
     Tails(Box<Failback>),
-    /// It is the copy with this id, which has a stored problem or may lack tombstones.
+    /// It is the copy with this id, which has a stored problem, or may lack tombstones or its first records.
     Findings(String),
 }
 

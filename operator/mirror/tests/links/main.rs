@@ -24,6 +24,7 @@ mod schemas;
 mod selection;
 mod share_groups;
 mod source_transactions;
+mod starts;
 mod switching;
 mod tombstones;
 mod topic_policies;

@@ -365,6 +365,11 @@ impl KafkaMirrorLink {
         {
             return Verdict::stalled(Reason::TombstonesAtRisk, message);
         }
+        if let Some(message) =
+            warning(WorkerReason::PromotionBlocked).and(warning(WorkerReason::CopyStartsLater))
+        {
+            return Verdict::stalled(Reason::CopyStartsLater, message);
+        }
 
         match state {
             State::Paused => {
