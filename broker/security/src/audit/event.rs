@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use model::{ErrorCode, Offset};
 
 use super::EventClass;
-use super::text::{self, NAME_BYTES_MAX, VALUE_BYTES_MAX};
+use super::text::{self, LONG_VALUE_BYTES_MAX, NAME_BYTES_MAX, VALUE_BYTES_MAX};
 use crate::Requester;
 
 /// Something that a client did or tried.
@@ -103,6 +103,8 @@ pub struct Resource {
     pub(super) kind: &'static str,
     pub(super) name: String,
     pub(super) data: BTreeMap<String, Value>,
+    /// The whole texts of the entries that `data` has only shortened, by key and by `from`, `to` or `value`.
+    pub(super) long_values: BTreeMap<String, Vec<(&'static str, String)>>,
 }
 
 /// One entry in the data of a resource. `None` stands for a value that is not set.
@@ -158,20 +160,55 @@ impl Value {
         match self {
             Self::Fact(value) => Self::Fact(shorten(value)),
             Self::Requested(to) => Self::Requested(to.map(shorten)),
+            Self::Changed { from: Some(from), to: Some(to) } => {
+                let [from, to] = text::shortened_pair(&from, &to);
+                Self::Changed { from: Some(from), to: Some(to) }
+            }
             Self::Changed { from, to } => Self::Changed { from: from.map(shorten), to: to.map(shorten) },
         }
+    }
+
+    /// The texts that further lines must have, by the names of their fields. Empty if shortening hides no change.
+    fn long_texts(&self) -> Vec<(&'static str, String)> {
+        let mut texts = Vec::new();
+        match self {
+            Self::Fact(value) => texts.push(("value", value)),
+            Self::Requested(to) => texts.extend(to.iter().map(|to| ("to", to))),
+            Self::Changed { from, to } if from == to => {}
+            Self::Changed { from, to } => {
+                texts.extend(from.iter().map(|from| ("from", from)));
+                texts.extend(to.iter().map(|to| ("to", to)));
+            }
+        }
+
+        if !texts.iter().any(|(_, text)| text::is_long(text)) {
+            return Vec::new();
+        }
+        texts.into_iter().map(|(field, text)| (field, text::shortened(text, LONG_VALUE_BYTES_MAX))).collect()
     }
 }
 
 impl Resource {
     /// A resource without data. Here and in its data, long text is shortened.
     pub fn new(kind: &'static str, name: &str) -> Self {
-        Self { kind, name: text::shortened(name, NAME_BYTES_MAX), data: BTreeMap::new() }
+        Self {
+            kind,
+            name: text::shortened(name, NAME_BYTES_MAX),
+            data: BTreeMap::new(),
+            long_values: BTreeMap::new(),
+        }
     }
 
     /// Sets an entry of the data.
     pub fn set(&mut self, key: &str, value: Value) {
-        self.data.insert(text::shortened(key, NAME_BYTES_MAX), value.shortened());
+        let key = text::shortened(key, NAME_BYTES_MAX);
+        let long_texts = value.long_texts();
+        if long_texts.is_empty() {
+            self.long_values.remove(&key);
+        } else {
+            self.long_values.insert(key.clone(), long_texts);
+        }
+        self.data.insert(key, value.shortened());
     }
 
     /// Sets a [`Value::Fact`].

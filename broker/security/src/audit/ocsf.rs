@@ -1,18 +1,21 @@
 //! Events in the Open Cybersecurity Schema Framework, as one JSON object a line.
 //!
-//! A line stays below [`LINE_BYTES_MAX`]. A resource with more data continues in further lines, so that a change cannot be
-//! hidden behind others.
+//! A line stays below [`LINE_BYTES_MAX`]. A resource with more data, or with a long value, continues in further lines, so
+//! that a change cannot be hidden behind others.
 
 use model::TimestampMs;
 use serde_json::{Value as Json, json};
 
 use super::repeats::Occurrences;
 use super::{Action, AuditPolicy, Event, Lifecycle, Origin, Resource, Status, Value, text};
+use crate::sasl::Mechanism;
 
 /// Container runtimes split longer lines.
 pub const LINE_BYTES_MAX: usize = 16 << 10;
 /// The part of a line for a resource's data. Any one entry fits into it.
 const DATA_BYTES_MAX: usize = 10 << 10;
+/// The part of a line for a piece of a long value. With its key, it takes less than [`DATA_BYTES_MAX`].
+const PIECE_BYTES_MAX: usize = 8 << 10;
 /// The punctuation of an entry, and its words `from`, `to` and `null`.
 const ENTRY_SYNTAX_BYTES: usize = 32;
 
@@ -22,6 +25,8 @@ const APPLICATION_LIFECYCLE: u32 = 6002;
 const API_ACTIVITY: u32 = 6003;
 const LOGON: u32 = 1;
 const INFORMATIONAL: u32 = 1;
+const KERBEROS_PROTOCOL: u32 = 2;
+const OAUTH_PROTOCOL: u32 = 6;
 /// The id of an authentication protocol that OCSF does not list.
 const OTHER_PROTOCOL: u32 = 99;
 /// The user of a failed login that names none. Every principal has a colon, so none has this name.
@@ -114,12 +119,20 @@ fn action_fields(action: &Action) -> Json {
             object["user"] = json!({"name": user.as_deref().unwrap_or(UNKNOWN_USER)});
             object["service"] = json!({"name": listener});
             object["auth_protocol"] = json!(mechanism);
-            object["auth_protocol_id"] = json!(OTHER_PROTOCOL);
+            object["auth_protocol_id"] = json!(protocol_id(mechanism));
             if let Some(reason) = reason {
                 object["status_detail"] = json!(reason);
             }
             object
         }
+    }
+}
+
+fn protocol_id(mechanism: &str) -> u32 {
+    match mechanism.parse() {
+        Ok(Mechanism::Gssapi) => KERBEROS_PROTOCOL,
+        Ok(Mechanism::OAuthBearer) => OAUTH_PROTOCOL,
+        _ => OTHER_PROTOCOL,
     }
 }
 
@@ -145,26 +158,51 @@ fn add_status(object: &mut Json, status: &Status) {
     object["status_code"] = json!(status_code);
 }
 
-/// Writes a copy of the object for each part of the resource's data.
+/// Writes a copy of the object for each part of the resource's data, and then for each piece of its long values.
 fn write_parts(mut object: Json, resource: &Resource, status: &Status, write: &dyn Fn(Json)) {
     let mut entry_counts = entries_per_part(resource);
 
     // Nothing has validated the data of a failed request, so it could fill the log.
-    if matches!(status, Status::Failure(_)) && entry_counts.len() > 1 {
+    let has_failed = matches!(status, Status::Failure(_));
+    if has_failed && entry_counts.len() > 1 {
         entry_counts.truncate(1);
         object["unmapped"]["omitted_entries"] = json!(resource.data.len() - entry_counts[0]);
     }
+    let pieces = if has_failed { Vec::new() } else { long_value_pieces(resource) };
+
+    let part_count = entry_counts.len() + pieces.len();
+    let new_part = |index: usize, data: Json| {
+        let mut part = object.clone();
+        part["resources"][0]["data"] = data;
+        if part_count > 1 {
+            part["unmapped"]["part"] = json!(index + 1);
+            part["unmapped"]["parts"] = json!(part_count);
+        }
+        part
+    };
 
     let mut entries = resource.data.iter().map(|(key, value)| (key.clone(), entry_value(value)));
     for (index, &entry_count) in entry_counts.iter().enumerate() {
-        let mut part = object.clone();
-        part["resources"][0]["data"] = entries.by_ref().take(entry_count).collect();
-        if entry_counts.len() > 1 {
-            part["unmapped"]["part"] = json!(index + 1);
-            part["unmapped"]["parts"] = json!(entry_counts.len());
-        }
+        write(new_part(index, entries.by_ref().take(entry_count).collect()));
+    }
+
+    // A piece is no entry of the data, where a client could replace it with a key of its choice.
+    for (index, piece) in (entry_counts.len()..).zip(pieces) {
+        let mut part = new_part(index, json!({}));
+        part["unmapped"]["long_value"] = piece;
         write(part);
     }
+}
+
+fn long_value_pieces(resource: &Resource) -> Vec<Json> {
+    let mut pieces = Vec::new();
+    for (key, texts) in &resource.long_values {
+        for (field, whole) in texts {
+            let texts = text::pieces(whole, PIECE_BYTES_MAX).into_iter();
+            pieces.extend(texts.map(|text| json!({"key": key, "field": field, "text": text})));
+        }
+    }
+    pieces
 }
 
 fn entries_per_part(resource: &Resource) -> Vec<usize> {

@@ -68,7 +68,8 @@ fn size_bytes(event: &Event) -> usize {
         Action::Login { user, reason, .. } => length(user) + length(reason),
         Action::Request { resource, .. } => {
             let entries = resource.data.iter().map(|(key, value)| ocsf::entry_bytes(key, value));
-            resource.name.len() + entries.sum::<usize>()
+            let long_texts = resource.long_values.values().flatten().map(|(_, text)| text.len());
+            resource.name.len() + entries.chain(long_texts).sum::<usize>()
         }
     };
     ENTRY_BYTES + actor_bytes + action_bytes

@@ -149,6 +149,71 @@ fn much_data_continues_in_further_lines_unless_the_request_failed() {
     assert_eq!(line["unmapped"]["omitted_entries"], 5000 - entry_count(line));
 }
 
+/// The text that the lines' pieces give for a field of the entry `key`.
+fn long_value(lines: &[Json], field: &str) -> String {
+    let pieces = lines.iter().map(|line| &line["unmapped"]["long_value"]);
+    let pieces = pieces.filter(|piece| piece["key"] == "key" && piece["field"] == field);
+    pieces.map(|piece| piece["text"].as_str().unwrap()).collect()
+}
+
+#[test]
+fn a_long_value_shows_its_first_change_and_continues_in_further_lines() {
+    let (log, lines) = open(0);
+    for unit in ["a", "é", "\"", "\u{1b}"] {
+        let common = unit.repeat(7000);
+        let from = format!("{common}kept{common}old");
+
+        for to in [format!("{common}lost{common}new"), format!("{from} more"), common.clone(), String::new()]
+        {
+            let mut resource = orders();
+            resource.set("key", Value::changed(Some(&from), Some(&to)));
+            log.record(event(EventClass::Changes, "shop", resource));
+
+            let lines = lines.take();
+            let entry = &lines[0]["resources"][0]["data"]["key"];
+            assert_ne!(entry["from"], entry["to"]);
+            assert_eq!(long_value(&lines, "from"), from);
+            assert_eq!(long_value(&lines, "to"), to);
+            assert_eq!(lines.last().unwrap()["unmapped"]["part"], lines.len());
+        }
+    }
+}
+
+#[test]
+fn a_long_value_that_is_new_or_removed_is_whole_unless_nothing_has_changed() {
+    let (log, lines) = open(0);
+    let long = "a".repeat(32 << 10);
+    let record = |value: Value, status: Status| {
+        let mut resource = orders();
+        resource.set("key", value);
+        log.record(Event { status, ..event(EventClass::Changes, "shop", resource) });
+        lines.take()
+    };
+
+    let requested = Value::Requested(Some(long.clone()));
+    assert_eq!(long_value(&record(Value::changed(None, Some(&long)), Status::Success), "to"), long);
+    assert_eq!(long_value(&record(Value::changed(Some(&long), None), Status::Success), "from"), long);
+    assert_eq!(long_value(&record(Value::Fact(long.clone()), Status::Success), "value"), long);
+    assert_eq!(long_value(&record(requested.clone(), Status::Unknown(String::new())), "to"), long);
+
+    assert_eq!(record(Value::changed(Some(&long), Some(&long)), Status::Success).len(), 1);
+    assert_eq!(record(requested, Status::failure(ErrorCode::InvalidConfig)).len(), 1);
+}
+
+#[test]
+fn kerberos_and_oauth_have_their_own_protocol_ids() {
+    let (log, lines) = open(0);
+    for (name, id) in [("GSSAPI", 2), ("OAUTHBEARER", 6), ("SCRAM-SHA-512", 99), ("SSL", 99)] {
+        let mut event = login("shop", Status::Success);
+        let Action::Login { mechanism, .. } = &mut event.action else { panic!("a login") };
+        name.clone_into(mechanism);
+        log.record(event);
+
+        let line = lines.take().remove(0);
+        assert_eq!((&line["auth_protocol"], &line["auth_protocol_id"]), (&json!(name), &json!(id)));
+    }
+}
+
 #[test]
 fn a_policy_is_read_as_users_write_it() {
     let read = |key: &str, value: &str| AuditPolicy::read(&|name| (name == key).then(|| value.to_owned()));

@@ -6,6 +6,11 @@ use std::fmt::Write;
 pub(super) const NAME_BYTES_MAX: usize = 1024;
 /// The most bytes that a value takes in a line.
 pub(super) const VALUE_BYTES_MAX: usize = 4096;
+/// The most bytes that a long value takes in further lines. A config value has at most 32 KiB, and fits even if all of it
+/// is escaped.
+pub(super) const LONG_VALUE_BYTES_MAX: usize = (32 << 10) * UNICODE_ESCAPE_BYTES;
+/// How much of what two long values have in common precedes their first difference. Even escaped, it leaves room for that.
+const CONTEXT_BYTES: usize = 512;
 
 const ELLIPSIS: char = '…';
 /// The length of an escape such as `\u001b`.
@@ -25,6 +30,40 @@ pub(super) fn shortened(text: &str, bytes_max: usize) -> String {
         }
     }
     text.to_owned()
+}
+
+/// Two values as they fit into a line. If they differ, so do the results, because a long common beginning is left out.
+pub(super) fn shortened_pair(from: &str, to: &str) -> [String; 2] {
+    let common_length = from.bytes().zip(to.bytes()).take_while(|(old, new)| old == new).count();
+    let has_hidden_change = from != to && common_length > CONTEXT_BYTES && (is_long(from) || is_long(to));
+    if !has_hidden_change {
+        return [from, to].map(|value| shortened(value, VALUE_BYTES_MAX));
+    }
+
+    let start = from.floor_char_boundary(common_length - CONTEXT_BYTES);
+    [from, to].map(|value| shortened(&format!("{ELLIPSIS}{}", &value[start..]), VALUE_BYTES_MAX))
+}
+
+/// Whether a value must be shortened.
+pub(super) fn is_long(value: &str) -> bool {
+    size_bytes(value) > VALUE_BYTES_MAX
+}
+
+/// Splits the text into pieces of which each takes at most `bytes_max` in a line.
+pub(super) fn pieces(text: &str, bytes_max: usize) -> Vec<&str> {
+    let mut pieces = Vec::new();
+    let mut start = 0;
+    let mut size_bytes = 0;
+    for (position, character) in text.char_indices() {
+        if size_bytes + escaped_bytes(character) > bytes_max {
+            pieces.push(&text[start..position]);
+            start = position;
+            size_bytes = 0;
+        }
+        size_bytes += escaped_bytes(character);
+    }
+    pieces.push(&text[start..]);
+    pieces
 }
 
 /// The most bytes that the text takes in a line.
