@@ -95,7 +95,8 @@ fn users(lab: &Lab) -> Result<()> {
     let reader = Reader::new(lab)?;
     reader.apply_example("secure")?;
 
-    reader.follow(&Page::read(lab.context, "operations/add-a-user.md")?)?;
+    let page = Page::read(lab.context, "operations/add-a-user.md")?;
+    reader.follow(&page.replace(".kafka.svc", &format!(".{}.svc", lab.namespace))?)?;
 
     let team_page = Page::read(lab.context, "operations/users-in-other-namespaces.md")?;
     reader.follow(&team_page.exits_with("ottla consume payments", 1)?)

@@ -134,7 +134,7 @@ impl Connect {
             change(config);
         })?;
 
-        crate::destructive::show_target("cluster", &selection.describe(&address));
+        crate::announce::target("cluster", &selection.describe(&address));
         Ok(client)
     }
 

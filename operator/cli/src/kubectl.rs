@@ -29,6 +29,20 @@ impl Kubectl {
         self.run(if is_in_pod { &["config", "view"] } else { &["config", "current-context"] }).await.is_ok()
     }
 
+    /// The namespace and the context that the options and the kubeconfig select, such as `namespace kafka, context prod`.
+    pub async fn describe(&self) -> String {
+        // A pod has no kubeconfig. Any other failure is reported by the next call.
+        let config = self.run(&["config", "view", "--minify", "--output=json"]).await.unwrap_or_default();
+        let config: serde_json::Value = serde_json::from_str(&config).unwrap_or_default();
+        let selected = &config["contexts"][0];
+
+        let context = self.context.as_deref().or(selected["name"].as_str());
+        let kubeconfig_namespace =
+            selected.is_object().then(|| selected["context"]["namespace"].as_str().unwrap_or("default"));
+        let namespace = self.namespace.as_deref().or(kubeconfig_namespace);
+        format!("namespace {}, context {}", namespace.unwrap_or("unknown"), context.unwrap_or("unknown"))
+    }
+
     /// Runs `kubectl` and returns its standard output. If it fails, its standard error becomes the error message.
     pub async fn run(&self, arguments: &[&str]) -> Result<String, CommandError> {
         self.run_with_stdin(arguments, std::process::Stdio::null()).await

@@ -4,6 +4,7 @@
 //! if one helps. The exit codes are 0 success, 1 error, 2 usage, 3 different or unhealthy, 124 timeout.
 
 mod acls;
+mod announce;
 mod base64;
 #[cfg(feature = "review")]
 mod check;
@@ -19,7 +20,6 @@ mod connectors;
 mod console;
 mod consume;
 mod demo;
-mod destructive;
 mod down;
 #[cfg(feature = "dump-log")]
 mod dump_log;
@@ -247,7 +247,7 @@ fn parse() -> Result<Cli, clap::Error> {
     let matches = root.try_get_matches_from(arguments)?;
 
     hints::remember_connection(&matches);
-    destructive::remember(&matches);
+    announce::remember(&matches);
     Cli::from_arg_matches(&matches)
 }
 

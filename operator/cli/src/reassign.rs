@@ -202,9 +202,9 @@ pub struct Cancel {
 pub async fn run(env: Machine, command: Reassign) -> CommandResult {
     match command {
         Reassign::Plan(args) => generate::run(&args.connect.client(env)?, &args).await,
-        Reassign::Execute(args) => execute::run(&args.connect.client(env)?, &args).await,
+        Reassign::Execute(args) => execute::run(env, &args).await,
         Reassign::Status(args) => status(&args.connect.client(env)?, &args).await,
-        Reassign::Verify(args) => verify(&args.connect.client(env)?, &args).await,
+        Reassign::Verify(args) => verify(env, &args).await,
         Reassign::Cancel(args) => cancel(&args.connect.client(env)?, &args).await,
     }
 }
@@ -259,8 +259,10 @@ async fn status(client: &Client<Machine>, args: &Status) -> CommandResult {
     Ok(0)
 }
 
-async fn verify(client: &Client<Machine>, args: &Verify) -> CommandResult {
+async fn verify(env: Machine, args: &Verify) -> CommandResult {
     let desired = file::plan(&args.plan, file::read_valid(&args.plan)?)?;
+    let client = &args.connect.client(env)?;
+
     let progress = progress::measure(client, &desired).await?;
     output::print(&progress::view(&progress), args.output)?;
     if !args.preserve_throttles && progress.iter().all(|progress| progress.state != State::Moving) {

@@ -11,7 +11,7 @@ use crate::failure::CommandError;
 use crate::profiles::{self, forwarding};
 use crate::shell::quote;
 use crate::time::parse_duration;
-use crate::{destructive, login};
+use crate::{announce, login};
 
 /// The registry's address, for a command that also talks to the cluster.
 #[derive(Debug, Args)]
@@ -47,7 +47,7 @@ impl RegistryUrl {
         let lookup = |key: &str| properties.get(key).map(|property| property.value.clone());
         let registry = Registry::new(Config::read(None, &lookup, connect.request_timeout())?)?;
 
-        destructive::show_target("schema registry", &target);
+        announce::target("schema registry", &target);
         Ok(registry)
     }
 }

@@ -5,6 +5,7 @@ use std::time::SystemTime;
 use clap::Args;
 use plan::cluster::{CANCEL_RESTART, RESTART};
 
+use crate::announce;
 use crate::failure::{CommandResult, note};
 use crate::kubectl::Kubectl;
 
@@ -30,6 +31,8 @@ pub struct Restart {
 
 pub async fn run(args: Restart) -> CommandResult {
     let Restart { cluster, pod, cancel, kubectl } = args;
+    announce::target("cluster", &format!("{cluster} ({})", kubectl.describe().await));
+
     let resource = match pod {
         Some(pod) => format!("pod/{pod}"),
         None => format!("kafkaclusters.ottla.dev/{cluster}"),

@@ -93,7 +93,7 @@ impl Target {
                 return Err(CommandError::usage(message, ""));
             }
         };
-        crate::destructive::show_target("Kafka Connect", &session.name);
+        crate::announce::target("Kafka Connect", &session.name);
 
         // A worker responds to some unknown names with 400, or with the list.
         let exists = session.call(|| session.client.names()).await?.iter().any(|known| known == name);

@@ -38,8 +38,14 @@ struct InitialState {
     placement: Placement,
 }
 
-pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> CommandResult {
-    let (target, mut problems) = target(client, args).await?;
+pub(super) async fn run(env: Machine, args: &Execute) -> CommandResult {
+    let from_file = args.plan.as_deref().map(|path| read_plan(path, args)).transpose()?;
+    let client = &args.connect.client(env)?;
+    let (target, mut problems) = match from_file {
+        Some(plan) => plan,
+        None => (generate_plan(client, args).await?, Vec::new()),
+    };
+
     let before = match observe(client, &target).await {
         Ok(before) => before,
         Err(failure) => {
@@ -133,18 +139,15 @@ async fn elect(client: &Client<Machine>, partitions: &BTreeSet<TopicPartition>) 
     Ok(0)
 }
 
-/// The plan, and the problems found in its file.
-async fn target(
-    client: &Client<Machine>,
-    args: &Execute,
-) -> Result<(Target, Vec<CommandError>), CommandError> {
-    let Some(path) = &args.plan else {
-        let generated = generate(client, &args.options).await?;
-        generated.note_reasons();
-        generated.note_loads();
-        return Ok((Target { replicas: generated.assignment(), ..Target::default() }, Vec::new()));
-    };
+async fn generate_plan(client: &Client<Machine>, args: &Execute) -> Result<Target, CommandError> {
+    let generated = generate(client, &args.options).await?;
+    generated.note_reasons();
+    generated.note_loads();
+    Ok(Target { replicas: generated.assignment(), ..Target::default() })
+}
 
+/// The plan in a file, and the problems of its entries.
+fn read_plan(path: &Path, args: &Execute) -> Result<(Target, Vec<CommandError>), CommandError> {
     let (content, problems) = file::read(path)?;
     if args.save_current.as_ref().is_some_and(|saved| is_same_file(saved, path)) {
         let message = format!("--save-current would overwrite the plan {}", path.display());

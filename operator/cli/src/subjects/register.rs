@@ -92,9 +92,14 @@ fn reference(text: &str) -> Result<(String, String, Version), String> {
 }
 
 impl Candidate {
-    /// Reads the file, and looks up the versions of the references.
-    async fn load(&self, registry: &Registry) -> Result<NewSchema, CommandError> {
+    /// Reads the file. The schema has no references yet.
+    fn read(&self) -> Result<NewSchema, CommandError> {
         let (kind, text) = file::read(&self.file, self.kind)?;
+        Ok(NewSchema { kind: kind.name(), text, references: Vec::new(), normalize: self.normalize })
+    }
+
+    /// Adds the references to the schema, with their versions in the registry.
+    async fn resolve(&self, schema: NewSchema, registry: &Registry) -> Result<NewSchema, CommandError> {
         let mut references = Vec::new();
         for (name, subject, version) in &self.reference {
             let stored =
@@ -105,14 +110,16 @@ impl Candidate {
                 version: stored.version.unwrap_or(-1),
             });
         }
-        Ok(NewSchema { kind: kind.name(), text, references, normalize: self.normalize })
+        Ok(NewSchema { references, ..schema })
     }
 }
 
 pub async fn register(args: Register) -> CommandResult {
+    let schema = args.candidate.read()?;
     let registry = args.connect.client().await?;
+    let schema = args.candidate.resolve(schema, &registry).await?;
+
     let subject = &args.candidate.subject;
-    let schema = args.candidate.load(&registry).await?;
     let stored = registry.register(subject, &schema).await.map_err(|error| match error {
         registry_client::Error::Refused { status: 409, .. } => {
             CommandError::new(error.to_string(), format!("ottla schemas compatibility {}", quote(subject)))
@@ -131,7 +138,7 @@ pub async fn check(args: Check) -> CommandResult {
     };
 
     let subject = &candidate.subject;
-    let schema = candidate.load(&registry).await?;
+    let schema = candidate.resolve(candidate.read()?, &registry).await?;
     let reasons = registry.incompatibilities(subject, args.version, &schema).await.map_err(about(subject))?;
     let is_compatible = reasons.is_empty();
 

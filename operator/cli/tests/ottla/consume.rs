@@ -75,7 +75,7 @@ fn one_interrupt_ends_a_consumer_whose_pipe_is_full_and_loses_nothing() {
 fn records_are_selected_and_formatted() {
     let home = Home::new();
     let _up = home.quickstart();
-    assert!(home.errors("ottla produce orders", 0).starts_with("created topic orders with 1 partition"));
+    assert!(home.errors("ottla produce orders", 0).contains("\ncreated topic orders with 1 partition"));
     assert!(!home.errors("ottla produce orders", 0).contains("created"));
     home.run(
         "ottla produce orders -k = -H from=shop --null-marker -",

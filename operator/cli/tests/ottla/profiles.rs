@@ -62,3 +62,32 @@ fn a_deletion_shows_the_cluster_that_options_variables_and_the_default_choose() 
     assert!(home.errors("ottla schemas list", 2).contains("profile 'usual' has no schema registry"));
     assert!(home.errors("ottla profiles delete usual", 0).contains("now go to 127.0.0.1:9092"));
 }
+
+#[test]
+fn a_command_that_changes_or_loads_a_cluster_names_it_first() {
+    let home = Home::new();
+    home.run("ottla profiles create usual -b 127.0.0.1:1 --use", "");
+    fs::write(home.path("password"), "an-example\n").unwrap();
+    let names_it = |command: &str| {
+        let output = home.output(&format!("ottla {command} --request-timeout 10ms"), "");
+        output.stderr.starts_with(b"cluster: 127.0.0.1:1 (profile usual)\n")
+    };
+
+    for command in [
+        "perf",
+        "produce orders",
+        "consume orders --group billing",
+        "topics create orders",
+        "users set shop --password-file password",
+        "acls add --deny shop --producer --topic orders",
+        "quotas set --user shop producer_byte_rate=1",
+        "reassign execute --all-topics",
+        "elect --all-topics",
+    ] {
+        assert!(names_it(command), "{command}");
+    }
+    assert!(!names_it("consume orders") && !names_it("topics list"));
+
+    let errors = home.errors("ottla restart orders -n shop --context prod", 1);
+    assert!(errors.starts_with("cluster: orders (namespace shop, context prod)\n"), "{errors}");
+}
