@@ -109,6 +109,13 @@ fn a_user_keeps_its_principal_or_is_named_on_one_line() {
 }
 
 #[test]
+fn a_service_account_is_left_out() {
+    let (spec, omissions) = export_user("system:serviceaccount:shop:web", Vec::new(), 1.0);
+    assert_eq!(spec, Value::Null);
+    assert!(omissions.starts_with("left out: the ACLs and quotas of User:system:serviceaccount:shop:web"));
+}
+
+#[test]
 fn a_hidden_config_is_ignored_instead_of_emptied() {
     let hidden = ConfigEntry {
         name: "vendor.key".to_owned(),

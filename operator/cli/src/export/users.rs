@@ -10,6 +10,7 @@ use env::machine::Machine;
 use model::ErrorCode;
 use plan::users::existing;
 use security::acl::{Acl, AclFilter};
+use security::service_account;
 use serde_json::{Value, json};
 
 use super::{Manifest, Omissions};
@@ -66,6 +67,15 @@ pub(super) async fn read(
             .push("the principal of this login is not known: leave it out with --exclude-user".to_owned());
     }
 
+    for name in super_users(client).await {
+        if users.remove(&name).is_some() {
+            omissions.left_out.push(format!(
+                "the ACLs and quotas of User:{name}: it is a super user, which a KafkaUser can own only with \
+                 spec.authorization.allowSuperUserResources"
+            ));
+        }
+    }
+
     for (name, credentials) in passwords {
         let mechanisms = Vec::from_iter(credentials.keys().map(ToString::to_string)).join(", ");
         omissions.notes.push(format!(
@@ -75,6 +85,15 @@ pub(super) async fn read(
     }
 
     users.iter().filter_map(|(name, user)| manifest(name, user, omissions)).collect()
+}
+
+/// The super users, as far as they are revealed. Only Ottla does that, and only to a login that may alter the cluster.
+async fn super_users(client: &Client<Machine>) -> BTreeSet<String> {
+    let metadata = client.refresh().await.ok();
+    let Some(broker) = metadata.and_then(|metadata| metadata.brokers.keys().next().copied()) else {
+        return BTreeSet::new();
+    };
+    client.describe_privileged_users(broker).await.unwrap_or_default().super_users
 }
 
 fn by_user(
@@ -107,6 +126,15 @@ fn by_user(
 
 /// The resource of a user; `None` if it could declare nothing.
 pub(super) fn manifest(name: &str, user: &User, omissions: &mut Omissions) -> Option<Manifest> {
+    // A cluster that accepts ServiceAccounts reserves the name, and an external one refuses the type `service-account`.
+    if name.starts_with(service_account::PREFIX) {
+        omissions.left_out.push(format!(
+            "the ACLs and quotas of User:{name}: only a KafkaUser of the type service-account, in the ServiceAccount's \
+             namespace, can have them"
+        ));
+        return None;
+    }
+
     let bare = omissions.accept(&format!("User:{name}"), bare_manifest(name))?;
 
     let mut manifest = bare.clone();

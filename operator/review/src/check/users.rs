@@ -33,7 +33,15 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
             "no listener of KafkaCluster '{}' accepts this type of authentication: use that of a listener, or add one",
             user.spec.cluster
         );
-        findings.error(Reason::NoListener, "spec.authentication.type", message);
+
+        // Such a user gets no credentials. It only keeps what Kafka has already, as the output of `ottla export` does.
+        let has_own_certificate =
+            user.spec.authentication_type() == Some(api::UserAuthenticationType::TlsExternal);
+        if has_own_certificate && user.spec.adopt {
+            findings.warning(Reason::NoListener, "spec.authentication.type", message);
+        } else {
+            findings.error(Reason::NoListener, "spec.authentication.type", message);
+        }
     }
 }
 

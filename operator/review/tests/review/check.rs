@@ -154,3 +154,19 @@ fn each_forbidden_key_of_a_cluster_is_reported() {
     let keys = shop().set("main", "spec/config", "{ssl.key.password: a, ssl.keystore.password: b}");
     expect(&keys, &["…spec.config.ssl.key.password: ", "…spec.config.ssl.keystore.password: "]);
 }
+
+#[test]
+fn an_exported_user_of_a_certificate_needs_no_listener() {
+    let without_mutual_tls = shop()
+        .only(&["main", "billing"])
+        .set("main", "spec/schemaRegistry", "null")
+        .without_item("main", "spec/listeners", 1)
+        .set("billing", "spec/authentication", "{type: tls-external}");
+    let severities = |adopt| {
+        let manifests = without_mutual_tls.set("billing", "spec/adopt", adopt).read(Role::Reviewed);
+        Vec::from_iter(check(&manifests, &Manifests::default()).iter().map(|finding| finding.severity))
+    };
+
+    assert_eq!(severities("true"), [Severity::Warning]);
+    assert_eq!(severities("false"), [Severity::Error]);
+}
