@@ -212,6 +212,8 @@ pub fn random_password() -> Result<String, PkiError> {
 pub struct CertificateInfo {
     /// The subject's common name; empty if it has none.
     pub common_name: String,
+    /// The whole subject as brokers print it, which is the holder's user name unless a rule maps it to another.
+    pub distinguished_name: Option<String>,
     /// The serial number in lower-case hexadecimal, without leading zeros.
     pub serial: String,
     /// The start of the validity period.
@@ -245,6 +247,8 @@ impl CertificateInfo {
 
         let mut info = Self {
             common_name: common_name.unwrap_or_default().to_owned(),
+            distinguished_name: security::certificate::CertificateIdentity::parse(der)
+                .map(|identity| identity.subject),
             serial: certificate.serial.to_str_radix(16),
             not_before: time(certificate.validity().not_before.timestamp()),
             not_after: time(certificate.validity().not_after.timestamp()),

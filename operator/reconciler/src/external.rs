@@ -250,9 +250,16 @@ fn publish<E: Env>(
 fn reserved_by_siblings<E: Env>(context: &Context<E>, key: &Key, cluster_id: &str) -> Vec<String> {
     let catalog = context.clusters.watch();
     let known = catalog.borrow();
-    let siblings = known
-        .siblings(key, cluster_id)
-        .into_iter()
-        .filter_map(|(_, cluster)| cluster.grants.external.as_ref());
-    siblings.flat_map(|sibling| Grants::from(&sibling.spec).super_users).collect()
+
+    // A sibling's own grants also have what it took from this cluster, which would then stay reserved for ever.
+    let mut reserved = Vec::new();
+    for (sibling, cluster) in known.siblings(key, cluster_id) {
+        if let Some(external) = &cluster.grants.external {
+            reserved.extend(Grants::from(&external.spec).super_users);
+        }
+        if let Some(values) = known.external.get(sibling).and_then(|entry| entry.values.as_ref()) {
+            reserved.extend(values.certificate_users());
+        }
+    }
+    reserved
 }

@@ -46,6 +46,19 @@ impl SecretValues {
         self.bytes(field).map(|bytes| String::from_utf8_lossy(bytes).into_owned())
     }
 
+    /// The user names that the login's certificate has by default, and under the usual mapping rules.
+    pub fn certificate_users(&self) -> Vec<String> {
+        let certificate = self.text("authentication.certificate");
+        let Some(login) = certificate.and_then(|pem| CertificateInfo::parse(&pem).ok()) else {
+            return Vec::new();
+        };
+
+        let mut names = Vec::from_iter(login.distinguished_name);
+        names.extend([format!("CN={}", login.common_name), login.common_name]);
+        names.dedup();
+        names
+    }
+
     /// Only the certificates of a field. They are copied to users' Secrets, where a key from the same file must not go.
     pub fn certificates(&self, field: &str) -> Vec<String> {
         let certificates = self.text(field).and_then(|bundle| pki::certificates(&bundle).ok());
@@ -59,10 +72,7 @@ impl KafkaExternalCluster {
         let mut grants = Grants::from(&self.spec);
         grants.broker_count = self.status.brokers.and_then(|count| count.try_into().ok()).unwrap_or_default();
 
-        let certificate = values.and_then(|values| values.text("authentication.certificate"));
-        if let Some(login) = certificate.and_then(|pem| CertificateInfo::parse(&pem).ok()) {
-            grants.super_users.extend([format!("CN={}", login.common_name), login.common_name]);
-        }
+        grants.super_users.extend(values.into_iter().flat_map(SecretValues::certificate_users));
         grants
     }
 
@@ -116,4 +126,23 @@ fn listener(spec: &KafkaExternalClusterSpec) -> Option<api::Listener> {
         Some(_) => return None,
     }
     Some(serde_json::from_value(listener).expect("a link and a listener spell the SCRAM types alike"))
+}
+
+#[cfg(test)]
+mod tests {
+    use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair};
+
+    use super::*;
+
+    #[test]
+    fn the_whole_subject_of_a_login_is_reserved() {
+        let mut params = CertificateParams::default();
+        params.distinguished_name = DistinguishedName::new();
+        params.distinguished_name.push(DnType::OrganizationName, "Shop, Inc.");
+        params.distinguished_name.push(DnType::CommonName, "ottla");
+        let certificate = params.self_signed(&KeyPair::generate().unwrap()).unwrap();
+
+        let values = SecretValues([("authentication.certificate", certificate.pem().into_bytes())].into());
+        assert_eq!(values.certificate_users(), [r"CN=ottla,O=Shop\, Inc.", "CN=ottla", "ottla"]);
+    }
 }
