@@ -447,6 +447,13 @@ fn transactions(text: &mut Text, view: &NodeView) {
 fn exporter(text: &mut Text, view: &NodeView) {
     if view.quorum.is_some() {
         text.gauge("kafka_brokers", "Active (unfenced) brokers.").sample(&[], view.active_broker_count);
+
+        let mut family =
+            text.gauge("kafka_broker_info", "1 for each active broker, with its first listener.");
+        for (id, address) in &view.active_brokers {
+            family.sample(&[("address", address), ("id", &id.0)], 1);
+        }
+
         let mut family = text.gauge("kafka_topic_partitions", "Partitions of a topic.");
         for (topic, partition_count) in &view.topics {
             family.sample(&[("topic", topic)], partition_count);

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use controller::config::topic_settings;
 use env::{Disk, Env};
-use image::{MetadataImage, MetadataVersion};
+use image::{BrokerRegistration, Endpoint, MetadataImage, MetadataVersion};
 use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition, Uuid};
 use security::topic_policy::{Action, InvalidPolicies};
 use tokio::sync::oneshot;
@@ -111,6 +111,8 @@ pub struct NodeView {
     pub imbalanced_partition_count: usize,
     /// Brokers that are registered and unfenced.
     pub active_broker_count: usize,
+    /// The id of each of those brokers, and the address of its first listener.
+    pub active_brokers: Vec<(NodeId, String)>,
     /// Brokers that are registered and fenced.
     pub fenced_broker_count: usize,
     /// Open fetch sessions.
@@ -337,6 +339,11 @@ impl<E: Env> Node<E> {
             offline_partition_count: offline,
             imbalanced_partition_count: imbalanced,
             active_broker_count: brokers.len() - fenced_broker_count,
+            active_brokers: brokers
+                .values()
+                .filter(|broker| !broker.fenced)
+                .map(|broker| (broker.id, first_address(broker)))
+                .collect(),
             fenced_broker_count,
             fetch_session_count: self
                 .broker
@@ -386,4 +393,10 @@ impl<E: Env> Node<E> {
             None => Some("the broker is not registered".to_owned()),
         }
     }
+}
+
+/// `host:port` of the first listener that a broker has registered.
+fn first_address(broker: &BrokerRegistration) -> String {
+    let Some(Endpoint { host, port, .. }) = broker.listeners.first() else { return String::new() };
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }

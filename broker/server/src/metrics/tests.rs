@@ -159,6 +159,7 @@ fn view() -> NodeView {
         offline_partition_count: 1,
         imbalanced_partition_count: 2,
         active_broker_count: 2,
+        active_brokers: vec![(NodeId(1), "a:9092".to_owned()), (NodeId(2), "b:9092".to_owned())],
         fenced_broker_count: 1,
         fetch_session_count: 4,
         request_memory_free_bytes: 1000,
@@ -295,6 +296,7 @@ fn a_busy_node() {
 fn offsets_and_lag() {
     let page = page(&view(), &Metrics::default());
     page.check("kafka_brokers", 2.0);
+    page.check(r#"kafka_broker_info{address="b:9092",id="2"}"#, 1.0);
     page.check("kafka_topic_partitions{topic=\"orders\"}", 3.0);
     page.check("kafka_topic_partition_current_offset{topic=\"orders\",partition=\"0\"}", 100.0);
     page.check("kafka_topic_partition_oldest_offset{topic=\"orders\",partition=\"0\"}", 3.0);
@@ -366,6 +368,7 @@ fn a_node_that_is_not_the_active_controller() {
     page.check("kafka_controller_kafkacontroller_activecontrollercount", 0.0);
     assert_eq!(page.count("kafka_controller_kafkacontroller_globaltopiccount"), 0);
     assert_eq!(page.count("kafka_brokers"), 0);
+    assert_eq!(page.count("kafka_broker_info"), 0);
 }
 
 #[test]
