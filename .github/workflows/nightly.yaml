@@ -32,7 +32,7 @@ jobs:
         - audit topic-policies security kerberos kerberos-migration active-directory service-accounts
         - service-accounts-lint secure kerberos-kubernetes service-accounts-kubernetes
         - failover slow-disks wan cluster full-disks memory-limits
-        - mirror mirror-drill mirror-peers mirror-kubernetes tiered tiered-kubernetes
+        - mirror mirror-drill own-logs mirror-peers mirror-kubernetes tiered tiered-kubernetes
         - backup backup-kubernetes all-features restores
         - endurance
         - streams connect connectors connect-move connect-kubernetes

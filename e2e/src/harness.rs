@@ -1,5 +1,6 @@
 //! What stages and benchmarks share: processes, brokers, clusters, a Kubernetes, clients, and the counting of checks.
 
+pub mod applications;
 pub mod archive;
 pub mod audit;
 pub mod batch;
@@ -27,6 +28,7 @@ pub mod memory_cgroup;
 pub mod minio;
 pub mod mirror;
 pub mod need;
+pub mod npm;
 pub mod oci;
 pub mod operator_fixture;
 pub mod pipeline;

@@ -81,6 +81,7 @@ mod node;
 mod operations;
 mod operator;
 mod operator_kills;
+mod own_logs;
 mod pipeline;
 mod pipeline_kubernetes;
 mod pipeline_lint;

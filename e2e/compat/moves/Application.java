@@ -6,6 +6,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -17,6 +18,8 @@ public final class Application {
   public static void main(String[] arguments) throws InterruptedException {
     if (arguments[0].equals("produce")) {
       produce(arguments[1], arguments[2]);
+    } else if (arguments[0].equals("read")) {
+      read(arguments[1], arguments[3]);
     } else {
       consume(arguments[1], arguments[2]);
     }
@@ -51,6 +54,21 @@ public final class Application {
       } catch (KafkaException error) {
         System.out.println("error " + error);
         Thread.sleep(PAUSE_MS);
+      }
+    }
+  }
+
+  private static void read(String bootstrap, String topic) {
+    Map<String, Object> config =
+        Map.of("bootstrap.servers", bootstrap, "isolation.level", "read_committed");
+    var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+    var partitions = List.of(new TopicPartition(topic, 0));
+    consumer.assign(partitions);
+    consumer.seekToBeginning(partitions);
+
+    while (true) {
+      for (var record : consumer.poll(Duration.ofSeconds(1))) {
+        System.out.println("record " + record.offset());
       }
     }
   }

@@ -14,6 +14,9 @@ func main() {
 	if os.Args[1] == "consume" {
 		log.Fatal(consume(os.Args[2], os.Args[3]))
 	}
+	if os.Args[1] == "read" {
+		log.Fatal(read(os.Args[2], os.Args[4]))
+	}
 
 	send, err := newProducer(os.Args[2], os.Args[3])
 	if err != nil {

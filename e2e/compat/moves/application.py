@@ -68,14 +68,34 @@ def consume_kafka_python(bootstrap: str, group: str) -> None:
             time.sleep(PAUSE_S)
 
 
+def read_librdkafka(bootstrap: str, group: str, topic: str) -> None:
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": bootstrap, "group.id": group, "enable.auto.commit": False})
+    consumer.assign([confluent_kafka.TopicPartition(topic, 0, confluent_kafka.OFFSET_BEGINNING)])
+    while True:
+        message = consumer.poll()
+        if message.error():
+            raise confluent_kafka.KafkaException(message.error())
+        report("record", message.offset())
+
+
+def read_kafka_python(bootstrap: str, name: str, topic: str) -> None:
+    consumer = kafka.KafkaConsumer(
+        topic, bootstrap_servers=bootstrap, client_id=name, auto_offset_reset="earliest", isolation_level="read_committed"
+    )
+    for record in consumer:
+        report("record", record.offset)
+
+
 APPLICATIONS = {
     ("produce", "librdkafka"): produce_librdkafka,
     ("consume", "librdkafka"): consume_librdkafka,
+    ("read", "librdkafka"): read_librdkafka,
     ("produce", "kafka-python"): produce_kafka_python,
     ("consume", "kafka-python"): consume_kafka_python,
+    ("read", "kafka-python"): read_kafka_python,
 }
 
 if __name__ == "__main__":
     logging.basicConfig(level=logging.WARNING)
-    role, address, name = sys.argv[1:]
-    APPLICATIONS[role, name](address, name)
+    role, address, name, *more = sys.argv[1:]
+    APPLICATIONS[role, name](address, name, *more)

@@ -30,3 +30,19 @@ func consume(bootstrap, group string) error {
 		}
 	}
 }
+
+func read(bootstrap, topic string) error {
+	client, err := kgo.NewClient(
+		kgo.SeedBrokers(bootstrap), kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+	)
+	if err != nil {
+		return err
+	}
+	for {
+		fetches := client.PollFetches(context.Background())
+		fetches.EachRecord(func(record *kgo.Record) { fmt.Println("record", record.Offset) })
+		if err := fetches.Err(); err != nil {
+			return err
+		}
+	}
+}

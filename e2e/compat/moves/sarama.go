@@ -42,6 +42,28 @@ func consume(bootstrap, group string) error {
 	}
 }
 
+func read(bootstrap, topic string) error {
+	config := newConfig()
+	config.Consumer.IsolationLevel = sarama.ReadCommitted
+	config.Consumer.Return.Errors = true
+	consumer, err := sarama.NewConsumer([]string{bootstrap}, config)
+	if err != nil {
+		return err
+	}
+	partition, err := consumer.ConsumePartition(topic, 0, sarama.OffsetOldest)
+	if err != nil {
+		return err
+	}
+	for {
+		select {
+		case message := <-partition.Messages():
+			fmt.Println("record", message.Offset)
+		case err := <-partition.Errors():
+			return err
+		}
+	}
+}
+
 type printer struct{}
 
 func (printer) Setup(sarama.ConsumerGroupSession) error   { return nil }

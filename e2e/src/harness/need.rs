@@ -30,6 +30,8 @@ pub enum Need {
     Curl,
     /// To test alerts and dashboards.
     Prometheus,
+    /// Node.js and npm, to run KafkaJS.
+    Node,
     /// Node.js, npm and Chromium, to check and test the console's pages.
     Browser,
     /// To install programs such as Traefik, or another Kubernetes than the oldest, from conda-forge.
@@ -61,6 +63,7 @@ impl Need {
             Need::ShellCheck => "ShellCheck",
             Need::Curl => "curl",
             Need::Prometheus => "Prometheus",
+            Need::Node => "Node.js",
             Need::Browser => "Node.js, Chromium",
             Need::Micromamba => "micromamba",
             Need::Root => "root",
@@ -87,6 +90,7 @@ impl Need {
             Need::ShellCheck => vec![require::on_path("shellcheck", "shellcheck")],
             Need::Curl => vec![require::on_path("curl", "curl")],
             Need::Prometheus => vec![require::prometheus()],
+            Need::Node => vec![require::node()],
             Need::Browser => vec![require::node(), require::on_path("chromium", "chromium")],
             Need::Micromamba => vec![require::find("micromamba").map(drop).context("install micromamba")],
             Need::Root => vec![require::root().and_then(|()| require::namespace_tools())],

@@ -1,4 +1,5 @@
-//! The stage `adoption-lint`: the scripts and clients of the stages `adoption` and `client-moves` pass their linters.
+//! The stage `adoption-lint`: the scripts and clients of the stages `adoption`, `client-moves` and `own-logs` pass their
+//! linters. ESLint runs in the stage `console`.
 
 use std::process::Command;
 
@@ -31,5 +32,6 @@ pub fn run(context: &Context) -> Result<Tally> {
         let module = context.root().join(DRIVERS).join(module);
         checks.check(source, go::vet(&module, &[clients.join("application.go"), clients.join(source)]));
     }
+    checks.check("kafka-go", go::vet(&clients.join("kafka-go"), &["main.go"]));
     Ok(checks.tally())
 }

@@ -3,8 +3,8 @@
 use self::Group::*;
 use super::Stage;
 use crate::harness::need::Need::{
-    Browser, Clippy, Cmake, Curl, Cxx, Git, Go, Java, Kerberos, Kubernetes, Lua, Micromamba, Openssl, Podman,
-    Prometheus, Python, Root, Rustfmt, Samba, ShellCheck,
+    Browser, Clippy, Cmake, Curl, Cxx, Git, Go, Java, Kerberos, Kubernetes, Lua, Micromamba, Node, Openssl,
+    Podman, Prometheus, Python, Root, Rustfmt, Samba, ShellCheck,
 };
 
 /// A heading of `cargo verify --list`.
@@ -112,6 +112,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("console", Programs, 157, "the web console in Chromium: every page, ESLint and tsc; logins, 10,000 topics and outages", &[Browser, Java], super::console::run),
     Stage::gate("mirror", Recovery, 23, "mirror links from Apache Kafka: offsets, promotion, MirrorMaker 2's formats", &[Java], super::mirror::run),
     Stage::extra("mirror-drill", Recovery, 100, "promotion, failover and both ways back under a Kafka Streams application", &[Java], super::mirror_drill::run),
+    Stage::extra("own-logs", Recovery, 55, "nine client libraries read copied, failed-back, tiered, restored and repaired logs", &[Java, Go, Python, Node], super::own_logs::run),
     Stage::extra("kerberos-migration", Security, 120, "a link migrates from a Kerberised Apache Kafka: expiring tickets, a KDC outage, a new keytab", &[Java, Kerberos], super::kerberos_migration::run),
     Stage::extra("active-directory", Security, 40, "Samba as a domain controller: a keytab that names the account; a link to another realm", &[Kerberos, Samba, Root], super::active_directory::run),
     Stage::extra("mirror-peers", Recovery, 240, "mirror links with MirrorMaker 2, Kafka 2.8, Apache Kafka as the target, TLS and killed workers", &[Java], super::mirror_peers::run),
@@ -156,7 +157,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("tiered-kubernetes", Recovery, 420, "tiered storage on Kubernetes: the bucket's status, held changes, an outage, a takeover", &[Kubernetes, Curl, Micromamba], super::tiered_kubernetes::run),
     Stage::extra("backup-kubernetes", Recovery, 720, "backup on Kubernetes: a drill, a pruned topic, a deleted namespace, a killed restore, the owners", &[Kubernetes, Java, Curl, Micromamba], super::backup_kubernetes::run),
     Stage::extra("mirror-kubernetes", Recovery, 360, "KafkaMirrorLink on Kubernetes: grants, Secrets, promotion under load, failover", &[Kubernetes], super::mirror_kubernetes::run),
-    Stage::gate("adoption-lint", Guides, 19, "the scripts and clients of the next two stages under their linters", &[Java, Go, Python, ShellCheck], super::adoption_lint::run),
+    Stage::gate("adoption-lint", Guides, 19, "the scripts and clients of adoption, client-moves and own-logs under their linters", &[Java, Go, Python, ShellCheck], super::adoption_lint::run),
     Stage::extra("adoption", Guides, 480, "the guide from an imitation of Strimzi to Ottla, as written and with traffic", &[Kubernetes, Java], super::adoption::run),
     Stage::extra("client-moves", Guides, 480, "what running clients of each library do when their address leads to a promoted cluster", &[Java, Go, Python], super::client_moves::run),
     Stage::extra("registry-kubernetes", Operator, 120, "the schema registry of a secured cluster on Kubernetes: users' Secrets, a killed pod, removal", &[Kubernetes], super::registry_kubernetes::run),

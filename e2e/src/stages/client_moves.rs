@@ -4,7 +4,6 @@
 //! Ottla, which has another cluster id, other topic ids and lower leader epochs. What each client does must be in the manual's
 //! table. After a restart all must work, and no acknowledged record may be missing.
 
-mod applications;
 mod forwarder;
 
 use std::collections::BTreeSet;
@@ -14,8 +13,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 
-use self::applications::{Application, LIBRARIES, Role};
 use self::forwarder::Forwarder;
+use crate::harness::applications::{self, Application, LIBRARIES, Role};
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::Clients;

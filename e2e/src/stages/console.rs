@@ -8,7 +8,7 @@ use anyhow::{Context as _, Result};
 use crate::harness::context::Context;
 use crate::harness::kafka::Kafka;
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::{cache, process, require};
+use crate::harness::{npm, process, require};
 
 const LIMIT: Duration = Duration::from_secs(600);
 const SOURCES: &str = "e2e/console";
@@ -17,23 +17,9 @@ pub fn run(context: &Context) -> Result<Tally> {
     // Beside `ottla`, where `up` finds them.
     context.programs_named(&["ottla-broker", "ottla-registry", "ottla-mirror"])?;
     let sources = context.root().join(SOURCES);
-    let lock = std::fs::read_to_string(sources.join("package-lock.json")).context("package-lock.json")?;
-    let packages = cache::product("console-packages", &[&lock], |dir| {
-        std::fs::create_dir_all(dir)?;
-        for file in ["package.json", "package-lock.json"] {
-            std::fs::copy(sources.join(file), dir.join(file))?;
-        }
-        finish(
-            "npm",
-            Command::new("npm").current_dir(dir).args(["ci", "--ignore-scripts", "--no-audit", "--no-fund"]),
-        )
-    })?;
+    let packages = npm::packages(context)?;
+    let node = || npm::node(context, &packages);
 
-    let node = || {
-        let mut node = Command::new("node");
-        node.current_dir(context.root()).env("OTTLA_NODE", &packages);
-        node
-    };
     let mut checks = Checks::new();
     for (name, program, arguments) in [
         (
@@ -44,6 +30,7 @@ pub fn run(context: &Context) -> Result<Tally> {
                 "e2e/console/eslint.config.js",
                 "operator/console/web",
                 "examples/containers/testcontainers-node",
+                "e2e/compat/moves",
                 SOURCES,
             ][..],
         ),

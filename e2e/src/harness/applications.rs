@@ -1,17 +1,17 @@
-//! A producer and a consumer of each client library; see `e2e/compat/moves/README.md`.
+//! The applications of each client library; see `e2e/compat/moves/README.md`.
 
 use std::process::Command;
 
 use anyhow::Result;
 
-use crate::harness::compat::kafka_python;
-use crate::harness::context::Context;
-use crate::harness::go;
-use crate::harness::kafka::Kafka;
-use crate::harness::process::{self, Process};
+use super::compat::kafka_python;
+use super::context::Context;
+use super::kafka::Kafka;
+use super::process::{self, Process};
+use super::{go, npm};
 
 /// Each library by its name in the manual, which is also its topic and its group.
-pub(super) const LIBRARIES: [(&str, Build); 7] = [
+pub const LIBRARIES: [(&str, Build); 7] = [
     ("kafka-clients-4", Build::Java { cache: "kafka-clients-jars", pom: "../clients/pom.xml" }),
     ("kafka-clients-3", Build::Java { cache: "kafka-clients-3-jars", pom: "java-3/pom.xml" }),
     ("librdkafka", Build::Python),
@@ -21,28 +21,36 @@ pub(super) const LIBRARIES: [(&str, Build); 7] = [
     ("kafka-python", Build::Python),
 ];
 
-pub(super) enum Build {
+/// The libraries whose applications have only [`Role::Reader`].
+pub const READING_LIBRARIES: [(&str, Build); 2] = [("kafkajs", Build::KafkaJs), (KAFKA_GO, Build::KafkaGo)];
+pub const KAFKA_GO: &str = "kafka-go";
+
+pub enum Build {
     Java { cache: &'static str, pom: &'static str },
     Go { module: &'static str, source: &'static str },
     Python,
+    KafkaJs,
+    KafkaGo,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Role {
+pub enum Role {
     Producer,
     Consumer,
+    Reader,
 }
 
-pub(super) struct Application {
-    pub(super) library: &'static str,
-    pub(super) role: Role,
+pub struct Application {
+    pub library: &'static str,
+    pub role: Role,
     command: Command,
     process: Process,
     /// The number of records at the last [`Self::mark`].
     marked_count: usize,
 }
 
-pub(super) fn start_all(context: &Context, bootstrap: &str) -> Result<Vec<Application>> {
+/// Starts a producer and a consumer of each of the [`LIBRARIES`].
+pub fn start_all(context: &Context, bootstrap: &str) -> Result<Vec<Application>> {
     let mut applications = Vec::new();
     for (library, build) in LIBRARIES {
         for (role, verb) in [(Role::Producer, "produce"), (Role::Consumer, "consume")] {
@@ -56,25 +64,42 @@ pub(super) fn start_all(context: &Context, bootstrap: &str) -> Result<Vec<Applic
     Ok(applications)
 }
 
+/// Starts a reader of `topic` for every library.
+pub fn start_readers(context: &Context, bootstrap: &str, topic: &str) -> Result<Vec<Application>> {
+    let mut applications = Vec::new();
+    for (library, build) in LIBRARIES.into_iter().chain(READING_LIBRARIES) {
+        let mut command = build.command(context, library)?;
+        command.args(["read", bootstrap, library, topic]);
+
+        let process = Process::spawn(library, &mut command, &context.scratch(library)?.join(topic))?;
+        applications.push(Application { library, role: Role::Reader, command, process, marked_count: 0 });
+    }
+    Ok(applications)
+}
+
 impl Application {
+    pub fn has_exited(&mut self) -> Result<bool> {
+        Ok(self.process.status()?.is_some())
+    }
+
     /// The values that were acknowledged, or the offsets that were received.
-    pub(super) fn records(&self) -> Result<Vec<i64>> {
+    pub fn records(&self) -> Result<Vec<i64>> {
         let log = std::fs::read_to_string(self.process.log())?;
         let complete_lines = log.split_inclusive('\n').filter_map(|line| line.strip_suffix('\n'));
         Ok(complete_lines.filter_map(|line| line.strip_prefix("record ")?.parse().ok()).collect())
     }
 
-    pub(super) fn mark(&mut self) -> Result<()> {
+    pub fn mark(&mut self) -> Result<()> {
         self.marked_count = self.records()?.len();
         Ok(())
     }
 
-    pub(super) fn records_since_mark(&self) -> Result<Vec<i64>> {
+    pub fn records_since_mark(&self) -> Result<Vec<i64>> {
         Ok(self.records()?.split_off(self.marked_count))
     }
 
     /// Kills it, and starts it with the same settings.
-    pub(super) fn restart(&mut self) -> Result<()> {
+    pub fn restart(&mut self) -> Result<()> {
         self.process.kill()?;
         self.mark()?;
         self.process = Process::spawn(self.library, &mut self.command, self.process.log())?;
@@ -82,7 +107,7 @@ impl Application {
     }
 
     /// The last lines of its output.
-    pub(super) fn tail(&self) -> Result<String> {
+    pub fn tail(&self) -> Result<String> {
         Ok(process::tail(&std::fs::read_to_string(self.process.log())?, 5))
     }
 }
@@ -107,6 +132,16 @@ impl Build {
                 let mut python = kafka_python::interpreter(context)?;
                 python.arg(dir.join("application.py"));
                 Ok(python)
+            }
+            Build::KafkaJs => {
+                let mut node = npm::node(context, &npm::packages(context)?);
+                node.arg(dir.join("kafkajs.mjs"));
+                Ok(node)
+            }
+            Build::KafkaGo => {
+                let module = dir.join(KAFKA_GO);
+                go::build("kafka-go-application", &module, &[module.join("main.go")], go::BUILD)
+                    .map(Command::new)
             }
         }
     }
