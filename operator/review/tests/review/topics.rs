@@ -80,7 +80,7 @@ fn a_policy_against_deletions_refuses_untiering() {
         "{remote.storage.enable: true, remote.log.delete.on.disable: true}",
     );
     let off = tiered.set("payments", "spec/config/remote.storage.enable", "false");
-    tiered.expect(&off, &["refused …is protected by policy 'all'"]);
+    tiered.expect(&off, &["refused …is protected by policy 'all'", "data-loss …only in the bucket"]);
 }
 
 #[test]
