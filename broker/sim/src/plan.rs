@@ -82,6 +82,8 @@ pub struct Plan {
     pub dedicated_controllers_count: i32,
     /// The flush policy.
     pub flush: Flush,
+    /// Whether [`Flush::EveryRecord`] comes from `ottla.durability`, so that elections need not wait for every replica.
+    has_fsync_durability: bool,
     /// The clients.
     pub workload: Workload,
     /// The initial level of `transaction.version`.
@@ -220,6 +222,7 @@ impl Plan {
             delete_delay: Duration::ZERO,
             pool_bytes: *rng.choose(&POOL_BYTES),
             cluster,
+            has_fsync_durability: flush == Flush::EveryRecord && rng.one_in(2),
         }
     }
 
@@ -295,7 +298,9 @@ impl Plan {
             ("group.consumer.heartbeat.interval.ms".to_owned(), "300".to_owned()),
             ("group.consumer.assignment.interval.ms".to_owned(), "200".to_owned()),
         ]);
-        if self.flush == Flush::EveryRecord {
+        if self.has_fsync_durability {
+            static_config.insert("ottla.durability".to_owned(), "fsync".to_owned());
+        } else if self.flush == Flush::EveryRecord {
             static_config.insert("log.flush.interval.messages".to_owned(), "1".to_owned());
         }
 
