@@ -470,8 +470,8 @@ spec:
                       type: string
                     allowDeletion:
                       description: |-
-                        If false, requests to delete topics or records are refused, and a deleted `KafkaTopic` keeps its topic. Retention
-                        still deletes records. Defaults to true.
+                        If false, requests to delete topics or records, or to turn tiered storage off, are refused, and a deleted
+                        `KafkaTopic` keeps its topic. Retention still deletes records. Defaults to true.
                       type: boolean
                     config:
                       description: Limits for the effective values of topic configs, including those from broker defaults.
