@@ -8,6 +8,7 @@ use model::{LeaderEpoch, Offset, PartitionIndex, TimestampMs, TopicPartition};
 use records::{BatchBuilder, BatchHeader};
 use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, MirrorAppendTopic};
 
+use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::context::Context;
 
@@ -28,7 +29,7 @@ pub(super) fn open_by_kafka(context: &Context) -> Result<()> {
     let kafka = broker.kill()?.start(context, Kind::Kafka)?;
     let end = kafka.probe()?.list_offset(TOPIC, 0, -1)?;
     ensure!(end == LAST + 1, "Apache Kafka's log ends at offset {end}, not at {}", LAST + 1);
-    ensure!(kafka.probe()?.fetch_all(TOPIC, 0, 0)? == written, "Apache Kafka serves other batches");
+    compare_batches(&written, &kafka.probe()?.fetch_all(TOPIC, 0, 0)?)?;
 
     let offsets: Vec<String> = BATCHES.concat().iter().map(|offset| format!("Offset:{offset}")).collect();
     let arguments = format!(
@@ -43,6 +44,25 @@ pub(super) fn open_by_kafka(context: &Context) -> Result<()> {
     let consumed = consumed.success("ConsoleConsumer")?.stdout;
     ensure!(consumed.split_whitespace().eq(&offsets), "Kafka's consumer read {consumed}");
     kafka.kill().map(drop)
+}
+
+/// The batches with records are the same. For the empty last one, Ottla gives this old version of Fetch a marker, while
+/// Apache Kafka serves it as it is stored (`docs/differences.md`).
+fn compare_batches(from_ottla: &[u8], from_kafka: &[u8]) -> Result<()> {
+    let from_ottla = batch::split(from_ottla);
+    let from_kafka = batch::split(from_kafka);
+    let count = BATCHES.len();
+    ensure!(from_ottla.len() == count + 1, "Ottla serves {} batches", from_ottla.len());
+    ensure!(from_kafka.len() == count + 1, "Apache Kafka serves {} batches", from_kafka.len());
+    ensure!(from_ottla[..count] == from_kafka[..count], "Apache Kafka serves other batches");
+
+    let marker = BatchHeader::parse(from_ottla[count].1)?;
+    let is_marker = marker.attributes.is_control() && marker.last_offset() == Offset(LAST);
+    ensure!(is_marker, "Ottla's last batch is no marker at offset {LAST}: {marker:?}");
+    let empty = BatchHeader::parse(from_kafka[count].1)?;
+    let is_empty = empty.record_count == 0 && empty.last_offset() == Offset(LAST);
+    ensure!(is_empty, "Apache Kafka's last batch is no empty one at offset {LAST}: {empty:?}");
+    Ok(())
 }
 
 fn write(broker: &Broker) -> Result<()> {
