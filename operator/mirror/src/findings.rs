@@ -3,6 +3,8 @@
 
 mod difference;
 
+use std::collections::BTreeSet;
+
 use api::kafka_mirror_link::MirrorMode;
 use api::mirror_worker::{Problem, Reason};
 use env::Env;
@@ -42,6 +44,9 @@ pub(crate) struct Finding {
     /// For `CopyStartsLater`: whether a new copy would keep the records that this one lacks.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) needs_new_copy: bool,
+    /// For `CopyStartsLater`: the groups that have not read those records.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) groups: BTreeSet<String>,
 }
 
 impl Finding {
@@ -64,6 +69,7 @@ impl Finding {
             is_final: false,
             blocks_promotion: false,
             needs_new_copy: false,
+            groups: BTreeSet::new(),
         }
     }
 
@@ -112,10 +118,12 @@ pub(crate) fn recovery_advice(mode: MirrorMode) -> String {
     format!("{}, or approve a new copy (docs/concepts/mirroring.md#copying-a-topic-again)", keep_advice(mode))
 }
 
-/// What remains of a finding: the end of its offsets.
+/// What remains of a finding: the end of its offsets, and the groups that it named.
 #[derive(Serialize, Deserialize)]
 struct Cleared {
     until: i64,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    groups: BTreeSet<String>,
 }
 
 /// The findings of one copy.
@@ -142,6 +150,12 @@ impl<E: Env> Findings<'_, E> {
         self.store.get::<Cleared>(&self.key(partition, reason)).map(|cleared| cleared.until)
     }
 
+    /// Whether a finding with all offsets and groups of this one was cleared.
+    pub(crate) fn was_cleared(&self, finding: &Finding) -> bool {
+        let cleared = self.store.get::<Cleared>(&self.key(finding.partition, finding.reason));
+        cleared.is_some_and(|it| finding.offsets.1 <= it.until && finding.groups.is_subset(&it.groups))
+    }
+
     /// Makes a finding cover the offsets up to `end`.
     pub(crate) fn extend(&self, finding: Finding, end: i64) {
         if end > finding.offsets.1 {
@@ -159,7 +173,7 @@ impl<E: Env> Findings<'_, E> {
     /// Notes a finding in place of an earlier one of its reason. The next write to the state topic stores it.
     pub(crate) fn raise(&self, finding: &Finding, now: i64) {
         let known = self.get(finding.partition, finding.reason);
-        if known.is_none_or(|known| known.message != finding.message) {
+        if known.is_none_or(|known| known.message != finding.message || known.groups != finding.groups) {
             self.store.stage(
                 self.key(finding.partition, finding.reason),
                 &Finding { at_ms: now, ..finding.clone() },
@@ -169,7 +183,8 @@ impl<E: Env> Findings<'_, E> {
 
     pub(crate) fn clear(&self, finding: &Finding) {
         tracing::info!(reason = ?finding.reason, "cleared: {}", finding.message);
-        self.store.stage(self.key(finding.partition, finding.reason), &Cleared { until: finding.offsets.1 });
+        let cleared = Cleared { until: finding.offsets.1, groups: finding.groups.clone() };
+        self.store.stage(self.key(finding.partition, finding.reason), &cleared);
     }
 }
 

@@ -65,12 +65,11 @@ pub(crate) async fn compare<E: Env>(
 
             let groups = behind.get(&partition);
             let needs_new_copy = retained.contains(&partition);
-            let accepted_start = findings.cleared_until(index, Reason::CopyStartsLater).unwrap_or(0);
-            let start = late_starts.get(&partition).copied().filter(|start| *start > accepted_start);
-            match (start.filter(|_| needs_new_copy || groups.is_some()), known) {
-                (Some(start), _) => {
-                    session.raise(&route.copy_id, &warning(&partition, start, groups, needs_new_copy));
-                }
+            let start = late_starts.get(&partition).filter(|_| needs_new_copy || groups.is_some());
+            let found = start.map(|start| warning(&partition, *start, groups, needs_new_copy));
+            // An acceptance covers only the groups that its warning was about.
+            match (found.filter(|found| !findings.was_cleared(found)), known) {
+                (Some(found), _) => session.raise(&route.copy_id, &found),
                 // Nobody has accepted it, so the same offsets can cause another.
                 (None, Some(known)) => findings.clear(&Finding { offsets: (0, 0), ..known }),
                 (None, None) => {}
@@ -176,5 +175,10 @@ fn warning(
     let message = format!(
         "{message}; before a promotion, {remedy} (docs/operations/disaster-recovery.md#a-copy-that-starts-later)"
     );
-    Finding { needs_new_copy, ..Finding::new(Reason::CopyStartsLater, partition, (0, start), message) }
+    let groups = groups.cloned().unwrap_or_default();
+    Finding {
+        needs_new_copy,
+        groups,
+        ..Finding::new(Reason::CopyStartsLater, partition, (0, start), message)
+    }
 }

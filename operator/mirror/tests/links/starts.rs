@@ -84,6 +84,21 @@ fn a_shorter_retention_of_the_copy_matters_only_while_a_group_is_behind() {
 }
 
 #[test]
+fn an_acceptance_does_not_cover_a_group_that_falls_behind_later() {
+    with_clusters(1, 1, async |a, b| {
+        let mut link = with_shorter_copy(a, b).await;
+        a.commit(GROUP, TOPIC, 0, 9).await;
+        link.accept(&link.reports(Reason::CopyStartsLater).await).await;
+        a.world.sleep(30 * SECOND).await;
+        assert!(!link.has(Reason::CopyStartsLater));
+
+        a.commit("auditors", TOPIC, 0, 2).await;
+        let warning = link.reports(Reason::CopyStartsLater).await;
+        assert!(warning.message.contains("auditors"), "{}", warning.message);
+    });
+}
+
+#[test]
 fn a_group_skips_nothing_that_the_source_has_deleted_too() {
     with_clusters(1, 1, async |a, b| {
         let mut link = with_shorter_copy(a, b).await;
