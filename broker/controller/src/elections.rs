@@ -121,13 +121,13 @@ pub(crate) fn decide_balance_leaders(context: &Context<'_>) -> Decision<bool> {
     )
 }
 
-/// Elects leaders for leaderless partitions whose configuration now allows unclean elections. The response is true if
+/// Elects leaders for offline partitions whose configuration now allows unclean elections. The response is true if
 /// more may remain.
 pub(crate) fn decide_elect_unclean_leaders(context: &Context<'_>) -> Decision<bool> {
     elect_periodically(
         context,
         |rules| Some(rules.election).filter(|election| *election == Election::Unclean),
-        |partition| partition.leader == NodeId::NONE,
+        |partition| !partition.is_available(),
     )
 }
 
@@ -276,12 +276,13 @@ fn elect(
 
     let rules = TopicRules::for_topic(context, &topic.name);
     let mut target = PartitionTarget::from_registration(partition);
-    if election == Election::Unclean && partition.is_comparing_logs() {
-        // The leader stops comparing logs and keeps the records that it has.
+    let can_lead = |id| can_lead(context, partition, id);
+    let waits_for_absent = partition.last_known_elr.iter().any(|id| !can_lead(*id));
+    if election == Election::Unclean && partition.is_comparing_logs() && !waits_for_absent {
+        // A replica is online and does not respond. The leader stops comparing logs and keeps the records that it has.
         target.recovery_state = LEADER_RECOVERED;
     }
 
-    let can_lead = |id| can_lead(context, partition, id);
     match change_partition(context, (topic, index), partition, target, (rules, election), can_lead) {
         Some(record) => Ok(record),
         None if election == Election::Preferred => reject(

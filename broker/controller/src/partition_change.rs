@@ -12,6 +12,7 @@
 //!    Either one becomes the whole ISR and is marked *recovering*.
 //!    With `ottla.durability=fsync`, a member is elected to compare the logs as soon as two replicas are back. The absent
 //!    members stay in the last known ELR, so it still waits for them unless the others prove that they have lost nothing.
+//!    An unclean election gives them up, and compares the logs of all replicas that are back.
 //! 4. Without ELR (feature level 0), the last in-sync replica stays in the ISR instead, so that it remains known.
 
 use std::collections::BTreeSet;
@@ -260,7 +261,16 @@ pub(crate) fn change_partition(
             target.isr = vec![leader];
             target.recovery_state = LEADER_RECOVERING;
             let compares = last_known_elr.contains(&leader);
+            let gives_up_members = last_known_elr.iter().chain(&elr).any(|id| !can_lead(*id));
             last_known_elr.retain(|id| compares && can_lead(*id));
+            if compares && gives_up_members && election == Election::Unclean {
+                // The remaining members may have lost their logs. With fsync, a replica that was merely fenced first
+                // has the same records as the absent ones.
+                let is_back = |id: &NodeId| can_lead(*id) && has_fsync(context, *id);
+                let mut others = Vec::from_iter(target.replicas.iter().copied().filter(is_back));
+                others.retain(|id| !last_known_elr.contains(id));
+                last_known_elr.append(&mut others);
+            }
             elr.clear();
         }
         // The leader comes from the ELR.

@@ -105,6 +105,11 @@ impl PartitionRegistration {
         self.leader != NodeId::NONE && !self.is_comparing_logs()
     }
 
+    /// The ISR that clients are shown. A leader that compares logs is left out, because its own log may be the shortest.
+    pub fn reported_isr(&self) -> &[NodeId] {
+        if self.is_comparing_logs() { &[] } else { &self.isr }
+    }
+
     pub(crate) fn from_record(record: &PartitionRecord) -> Self {
         PartitionRegistration {
             replicas: nodes(&record.replicas),

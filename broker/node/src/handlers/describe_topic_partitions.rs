@@ -112,7 +112,7 @@ fn describe(
             leader_id: if error.is_none() { partition.leader.0 } else { NodeId::NONE.0 },
             leader_epoch: partition.leader_epoch.0,
             replica_nodes: ids(&partition.replicas),
-            isr_nodes: ids(&partition.isr),
+            isr_nodes: ids(partition.reported_isr()),
             eligible_leader_replicas: Some(ids(&partition.elr)),
             last_known_elr: Some(ids(&partition.last_known_elr)),
             offline_replicas: partition.replicas.iter().filter(is_offline).map(|node| node.0).collect(),

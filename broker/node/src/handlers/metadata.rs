@@ -208,7 +208,7 @@ fn known_topic<E: Env>(
             leader_id: if error.is_none() { partition.leader.0 } else { NodeId::NONE.0 },
             leader_epoch: partition.leader_epoch.0,
             replica_nodes: partition.replicas.iter().map(|node| node.0).collect(),
-            isr_nodes: partition.isr.iter().map(|node| node.0).collect(),
+            isr_nodes: partition.reported_isr().iter().map(|node| node.0).collect(),
             offline_replicas: partition.replicas.iter().filter(is_offline).map(|node| node.0).collect(),
         };
         if call.version() == 0 {

@@ -103,7 +103,8 @@ impl<E: Env> LogComparison<E> {
 
             if env.now() >= next_warning && !others.is_empty() {
                 next_warning = env.now() + WARNING_INTERVAL;
-                tracing::warn!(brokers = ?others,
+                let brokers = Vec::from_iter(others.iter().map(NodeId::to_string)).join(",");
+                tracing::warn!(%brokers,
                     "partitions are offline after all their replicas crashed; waiting for these brokers to report their log end \
                     offsets, for the controller, or for the bucket. Start the brokers, or run an unclean leader election, which may lose records");
             }

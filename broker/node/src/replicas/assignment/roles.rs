@@ -40,6 +40,10 @@ impl<E: Env> Assigner<E> {
         }
 
         if leader != node.config.node_id {
+            // A leader that compares logs refuses fetches, which would be reported as a fault of the replication.
+            if registration.is_comparing_logs() {
+                return self.resign(partition);
+            }
             self.stop_leading(partition, || partition.follow(leader, registration.leader_epoch))?;
             self.replicas.fetchers.fetch(partition, leader);
             return Ok(());

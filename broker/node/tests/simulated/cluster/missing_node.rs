@@ -1,5 +1,6 @@
 //! All nodes lose power, and one of them does not return.
 
+use super::flushes::set_config;
 use super::*;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -114,6 +115,37 @@ fn a_replica_without_a_proof_does_not_count() {
 
             start_with(&hosts[2], with_fsync(3));
             read(&client, TOPIC, 0..120).await;
+        });
+    }
+}
+
+#[test]
+fn an_unclean_election_prefers_an_intact_replica_to_one_that_has_lost_its_log() {
+    for (emptied, is_by_config) in [(1, false), (2, false), (1, true), (2, true)] {
+        let (world, hosts) = new_world(3, 900);
+        world.block_on(async {
+            with_records(&world, &hosts, with_fsync).await;
+            world.sleep(10 * SECOND).await;
+            hosts.iter().for_each(Host::lose_power);
+            hosts[emptied - 1].lose_dirs(DIR.as_ref(), |name| name.starts_with(TOPIC));
+
+            let client = start_without(&world, &hosts, 3).await;
+            for partition in &client.all_topics().await.unwrap().topics[TOPIC].partitions {
+                assert_eq!((partition.leader, &*partition.isr), (NodeId::NONE, &[][..]));
+            }
+            for node in [1, 2] {
+                assert_eq!(client.describe_broker_problems(NodeId(node)).await.unwrap(), []);
+            }
+
+            if is_by_config {
+                set_config(&client, TOPIC, "unclean.leader.election.enable", "true").await;
+                world.sleep(310 * SECOND).await;
+            } else {
+                client.elect_leaders(client::ElectionType::Unclean, None).await.unwrap();
+                world.sleep(10 * SECOND).await;
+            }
+            assert_eq!(offline_count(&client, TOPIC).await, 0);
+            read(&client, TOPIC, 0..60).await;
         });
     }
 }
