@@ -6,6 +6,7 @@
 mod acls;
 mod attributed_topics;
 mod backup;
+mod backup_secrets;
 mod broker_problems;
 mod clients;
 mod cluster;
@@ -35,6 +36,7 @@ mod traffic;
 mod transactions;
 mod users;
 
+pub use acls::Standing;
 pub use attributed_topics::AttributedTopic;
 pub use backup::{BackupState, Erasure, NamedPoint, Recovery, RestoreState};
 pub use broker_problems::BrokerProblem;
@@ -67,7 +69,7 @@ pub use topics::{CreateTopic, CreatedTopic, DescribedPartition, DescribedTopic, 
 pub use transactions::{
     ActiveProducer, DescribedTransaction, HangingTransaction, ListedTransaction, TransactionFilter,
 };
-pub use users::{ScramChange, ScramCredentials};
+pub use users::{ScramChange, ScramCredentials, StoredCredentials};
 
 use std::time::Duration;
 

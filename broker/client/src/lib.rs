@@ -37,8 +37,8 @@ pub use admin::{
     MirrorTopic, NamedPoint, NewPartitions, OffsetCommit, OffsetKind, OffsetSpec, PointPage, PointRequest,
     PointSummary, PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity, Reassignment, Recovery, RemoteProblem,
     RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage, RestoreState, RetentionHold, ScramChange,
-    ScramCredentials, ShareOffset, ShareOffsets, StreamsTasks, TopicRestore, TopicRestoreState, TopicUse,
-    TransactionFilter, UpgradeType, call_separately, first_error,
+    ScramCredentials, ShareOffset, ShareOffsets, Standing, StoredCredentials, StreamsTasks, TopicRestore,
+    TopicRestoreState, TopicUse, TransactionFilter, UpgradeType, call_separately, first_error,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use image::{AccessControlEntry, MetadataImage};
+use image::{AccessControlEntry, MetadataImage, Suspendable};
 use model::{ErrorCode, Uuid};
 use security::acl::{Acl, AclFilter, Operation, PatternType, Permission, ResourceType};
 use wire::create_acls_response::AclCreationResult;
@@ -14,7 +14,7 @@ use wire::{
 };
 
 use crate::decision::{RECORDS_PER_REQUEST_MAX, outcome_fields};
-use crate::{ApiError, Context, Decision};
+use crate::{ApiError, Context, Decision, suspensions};
 
 const UNKNOWN_FILTER: &str =
     "the filter has an unknown resource type, pattern type, operation or permission type";
@@ -65,7 +65,7 @@ fn too_many(verb: &str) -> ApiError {
     ApiError::new(ErrorCode::PolicyViolation, message)
 }
 
-/// Stores the valid ACLs that do not exist yet. Creating one that exists succeeds.
+/// Stores the valid ACLs that do not exist yet. Creating one that exists succeeds, and ends its suspension.
 pub fn decide_create_acls(
     context: &Context<'_>,
     request: &CreateAclsRequest,
@@ -73,14 +73,16 @@ pub fn decide_create_acls(
 ) -> Decision<CreateAclsResponse> {
     let mut missing: BTreeSet<_> =
         request.creations.iter().map(|acl| fields!(acl, resource_pattern_type)).collect();
-    for entry in context.image.acls.values() {
-        missing.remove(&fields!(entry, pattern_type));
+    let mut records = Vec::new();
+    for (id, entry) in &context.image.acls {
+        if missing.remove(&fields!(entry, pattern_type)) {
+            records.extend(suspensions::end(context.image, Suspendable::Acl(*id)));
+        }
     }
-    if missing.len() > RECORDS_PER_REQUEST_MAX {
+    if missing.len() + records.len() > RECORDS_PER_REQUEST_MAX {
         return Decision::unchanged(failed_acl_creation(request, too_many("create")));
     }
 
-    let mut records = Vec::new();
     let results = request.creations.iter().map(|creation| {
         let entry = AccessControlEntry {
             resource_type: creation.resource_type,
@@ -174,7 +176,11 @@ pub fn decide_delete_acls(
         filter_results.push(DeleteAclsFilterResult { error_code: 0, error_message: None, matching_acls });
     }
 
-    let records = removed.into_iter().map(|id| (RemoveAccessControlEntryRecord { id }.into(), 0)).collect();
+    let mut records = Vec::new();
+    for id in removed {
+        records.push((RemoveAccessControlEntryRecord { id }.into(), 0));
+        records.extend(suspensions::end(context.image, Suspendable::Acl(id)));
+    }
     Decision { records, response: DeleteAclsResponse { filter_results, ..Default::default() } }
 }
 
@@ -213,16 +219,19 @@ pub fn describe_acls(image: &MetadataImage, request: &DescribeAclsRequest) -> De
     }
 
     let mut by_pattern: BTreeMap<_, Vec<AclDescription>> = BTreeMap::new();
-    let of_principal = |entry: &&AccessControlEntry| {
+    let of_principal = |(_, entry): &(&Uuid, &AccessControlEntry)| {
         filter.principal.as_ref().is_none_or(|principal| *principal == entry.principal)
     };
-    for entry in image.acls.values().filter(of_principal).filter(|entry| filter.matches(&acl_of(entry))) {
+    for (id, entry) in
+        image.acls.iter().filter(of_principal).filter(|(_, entry)| filter.matches(&acl_of(entry)))
+    {
         by_pattern.entry((entry.resource_type, &entry.resource_name, entry.pattern_type)).or_default().push(
             AclDescription {
                 principal: entry.principal.clone(),
                 host: entry.host.clone(),
                 operation: entry.operation,
                 permission_type: entry.permission_type,
+                is_suspended: image.is_suspended(Suspendable::Acl(*id)),
             },
         );
     }

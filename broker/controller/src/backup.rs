@@ -100,7 +100,9 @@ fn restored_config(
     let is_taken = match (ConfigResourceType::from_id(config.resource_type), config.resource_name.as_str()) {
         (ConfigResourceType::Topic, STATIC_VALUES) => return restored_static(config, configs),
         (ConfigResourceType::Topic, topic) => {
-            has_topic(topic) || topic == ConfigResource::resource_owners().name
+            has_topic(topic)
+                || topic == ConfigResource::resource_owners().name
+                || topic == ConfigResource::suspensions().name
         }
         (ConfigResourceType::Broker, _) if config.name == RETENTION_HOLD_KEY => false,
         (ConfigResourceType::Broker, "") if RETENTION_DEFAULTS.contains(&config.name.as_str()) => {

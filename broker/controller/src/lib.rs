@@ -36,6 +36,7 @@ mod receiving_node;
 mod resource_owners;
 mod restore;
 mod scram;
+mod suspensions;
 mod tiering;
 mod topic_policies;
 mod topic_restore;
@@ -82,6 +83,7 @@ pub use scram::{
     decide_alter_scram_credentials, describe_scram_credentials, failed_scram_alteration,
     failed_scram_description,
 };
+pub use suspensions::{OwnedUsers, effective_acl, is_suspension};
 pub use tiering::{ENABLE_REMOTE_COMMAND, IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE, REMOTE_URL_KEY};
 pub use topic_policies::{
     DeclaredTopic, POLICY_FEATURE, PolicyJournal, PolicyState, check_policy_support, check_record_deletion,

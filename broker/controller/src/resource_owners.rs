@@ -1,11 +1,15 @@
 //! DescribeResourceOwners and AlterResourceOwners: a map in which an operator records what owns each topic, user and
-//! subject. It is metadata so that each recovery point has the owners of its time. Brokers do not interpret it.
+//! subject. It is metadata so that each recovery point has the owners of its time. Brokers read it only for
+//! [suspensions](crate::suspensions).
+//!
+//! The map also has the config keys that a topic has inherited from a restore or a mirror link. Such an entry needs no
+//! bucket, because the target of a link may have none, and it is deleted with its topic.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use image::{ConfigResource, MetadataImage};
-use model::ErrorCode;
+use model::{ErrorCode, Uuid};
 use wire::describe_resource_owners_response::DescribedResourceOwner;
 use wire::{
     AlterResourceOwnersRequest, AlterResourceOwnersResponse, DescribeResourceOwnersRequest,
@@ -13,11 +17,13 @@ use wire::{
 };
 
 use crate::restore::config_record;
-use crate::{Context, Decision, ENABLE_REMOTE_COMMAND, RESTORING};
+use crate::{Context, Decision, ENABLE_REMOTE_COMMAND, RESTORING, VersionedRecord, suspensions};
 
 const PAGE_COUNT_MAX: usize = 1000;
 const COUNT_MAX: usize = 200_000;
 const TEXT_BYTES_MAX: usize = 2048;
+/// How the keys of inherited configs begin. The topic's id follows.
+const INHERITED_CONFIGS_PREFIX: &str = "inherited-configs/";
 
 /// One page of the entries with a prefix, in order of key.
 pub fn describe_resource_owners(
@@ -47,7 +53,10 @@ pub fn decide_alter_resource_owners(
     let is_valid = |(key, owner): (&&str, &Option<&str>)| {
         key.contains('/') && key.len().max(owner.map_or(0, str::len)) <= TEXT_BYTES_MAX
     };
-    let message = if !context.configs().is_tiering_enabled() {
+    let needs_bucket = changes.keys().any(|key| !key.starts_with(INHERITED_CONFIGS_PREFIX));
+    mistakes::inject!(InheritedConfigsNeedABucket => let needs_bucket = true);
+
+    let message = if needs_bucket && !context.configs().is_tiering_enabled() {
         format!("the cluster does not use a bucket yet; run: {ENABLE_REMOTE_COMMAND}")
     } else if context.image.is_restoring() {
         RESTORING.to_owned()
@@ -56,10 +65,12 @@ pub fn decide_alter_resource_owners(
     } else if !changes.iter().all(is_valid) {
         format!("a key must contain '/', and keys and owners can have {TEXT_BYTES_MAX} bytes")
     } else {
+        let ends =
+            Vec::from_iter(changes.keys().filter_map(|key| suspensions::end_for_owner(context.image, key)));
         let changed = changes.into_iter().filter(|(key, owner)| all.get(*key).map(String::as_str) != *owner);
         let records =
             changed.map(|(key, owner)| config_record(ConfigResource::resource_owners(), key, owner));
-        return Decision { records: records.collect(), response: Default::default() };
+        return Decision { records: records.chain(ends).collect(), response: Default::default() };
     };
 
     let error_code = ErrorCode::InvalidRequest.code();
@@ -68,4 +79,11 @@ pub fn decide_alter_resource_owners(
         error_message: Some(message),
         ..Default::default()
     })
+}
+
+/// Deletes the entry of a topic that is being deleted, if it has one.
+pub(crate) fn inherited_configs_removal(image: &MetadataImage, topic_id: Uuid) -> Option<VersionedRecord> {
+    let key = format!("{INHERITED_CONFIGS_PREFIX}{topic_id}");
+    let exists = image.config(&ConfigResource::resource_owners()).contains_key(&key);
+    exists.then(|| config_record(ConfigResource::resource_owners(), &key, None))
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use image::MetadataImage;
+use image::{MetadataImage, Suspendable};
 use model::ErrorCode;
 use security::scram::{Credential, ITERATIONS, ScramMechanism};
 use wire::alter_user_scram_credentials_request::{ScramCredentialDeletion, ScramCredentialUpsertion};
@@ -15,7 +15,7 @@ use wire::{
 };
 
 use crate::decision::{RECORDS_PER_REQUEST_MAX, outcome_fields};
-use crate::{ApiError, Context, Decision};
+use crate::{ApiError, Context, Decision, VersionedRecord, suspensions};
 
 /// Applies one change for each user. A user who is named twice gets none.
 pub fn decide_alter_scram_credentials(
@@ -49,9 +49,22 @@ pub fn decide_alter_scram_credentials(
     let mut records = Vec::new();
     let results = changes
         .into_iter()
-        .map(|(user, change)| result(user, change.map(|record| records.push((record, 0)))));
+        .map(|(user, change)| result(user, change.map(|record| push(context.image, record, &mut records))));
     let response = AlterUserScramCredentialsResponse { results: results.collect(), ..Default::default() };
     Decision { records, response }
+}
+
+/// Adds the record that replaces or deletes a credential, which ends its suspension too.
+fn push(image: &MetadataImage, record: MetadataRecord, records: &mut Vec<VersionedRecord>) {
+    let subject = match &record {
+        MetadataRecord::UserScramCredential(it) => Suspendable::Credential(it.mechanism, &it.name),
+        MetadataRecord::RemoveUserScramCredential(it) => Suspendable::Credential(it.mechanism, &it.name),
+        _ => unreachable!("only credentials are changed here"),
+    };
+    let end = suspensions::end(image, subject);
+
+    records.push((record, 0));
+    records.extend(end);
 }
 
 fn result(user: &str, outcome: Result<(), ApiError>) -> AlterUserScramCredentialsResult {
@@ -135,6 +148,7 @@ pub fn describe_scram_credentials(
             Some(CredentialInfo {
                 mechanism,
                 iterations: image.scram.get(&(mechanism, user.clone()))?.iterations,
+                is_suspended: image.is_suspended(Suspendable::Credential(mechanism, user)),
             })
         });
         let credential_infos: Vec<_> = stored.collect();

@@ -89,10 +89,11 @@ fn has_settled_leaders(image: &MetadataImage, id: Uuid) -> bool {
     })
 }
 
-/// Deletes a topic, and then the state of its restore if it has one.
+/// Deletes a topic, and then the state of its restore and the list of its inherited configs, if it has them.
 pub(crate) fn removal_records(image: &MetadataImage, topic_id: Uuid) -> Vec<VersionedRecord> {
     let mut records = vec![(RemoveTopicRecord { topic_id }.into(), 0)];
     records.extend(state_records(image, topic_id, &BTreeMap::new()));
+    records.extend(crate::resource_owners::inherited_configs_removal(image, topic_id));
     records
 }
 

@@ -102,6 +102,10 @@ mistakes! {
         ThrottledFetchSleepsOn
         /// A replica counts as having flushed every write, although its last process ran in another mode or lost files.
         AnyRestartedReplicaProvesFsync
+        /// A restore under the operator puts the logins and ACLs of its point in force, also those that were revoked since.
+        RestoredUsersAreNotSuspended
+        /// A node that is told to stop does not wait for a last recovery point.
+        ShutdownWritesNoPoint
         /// A client that moves only past records gets responses that have only batches without records.
         FillersAreServedAsTheyAre
         /// After a heartbeat has timed out, the next uses the same connection.
@@ -300,6 +304,8 @@ mistakes! {
         ProducerIdsAreGivenTwice
         /// The configs of a deleted topic survive and apply to a new topic of that name.
         ConfigsOutliveTheirTopic
+        /// A cluster without a bucket refuses to record which configs a topic has inherited from a mirror link.
+        InheritedConfigsNeedABucket
         /// A recreated topic starts with the records of the deleted one.
         NewTopicTakesAnOldLog
         /// A broker stays in the ELR after an unclean shutdown, although it may have lost records.

@@ -20,6 +20,8 @@ pub const POINT_INDEX: &str = "point-index";
 pub const TOPICS: &str = "topics/";
 /// The folder of all recovery points.
 pub const POINTS: &str = "points/";
+/// The folder of the secrets that an operator has encrypted.
+pub const SECRETS: &str = "secrets/";
 /// The folder of the objects with which brokers test the store.
 pub const PROBES: &str = "probes/";
 /// The [`Head`](crate::Head), in a partition's folder.

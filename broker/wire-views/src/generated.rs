@@ -4,6 +4,8 @@ use crate::{Kind, MessageType};
 
 mod abort_transaction_record;
 mod aborted_txn;
+mod access_backup_secret_request;
+mod access_backup_secret_response;
 mod access_control_entry_record;
 mod add_offsets_to_txn_request;
 mod add_offsets_to_txn_response;
@@ -318,6 +320,8 @@ mod zk_migration_state_record;
 pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::AbortTransactionRecord>(Kind::Metadata(25)),
     MessageType::of::<wire::AbortedTxn>(Kind::Data),
+    MessageType::of::<wire::AccessBackupSecretRequest>(Kind::Request(20019)),
+    MessageType::of::<wire::AccessBackupSecretResponse>(Kind::Response),
     MessageType::of::<wire::AccessControlEntryRecord>(Kind::Metadata(18)),
     MessageType::of::<wire::AddOffsetsToTxnRequest>(Kind::Request(25)),
     MessageType::of::<wire::AddOffsetsToTxnResponse>(Kind::Response),

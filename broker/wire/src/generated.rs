@@ -5,6 +5,8 @@
 
 pub mod abort_transaction_record;
 pub mod aborted_txn;
+pub mod access_backup_secret_request;
+pub mod access_backup_secret_response;
 pub mod access_control_entry_record;
 pub mod add_offsets_to_txn_request;
 pub mod add_offsets_to_txn_response;
@@ -319,6 +321,8 @@ pub mod zk_migration_state_record;
 
 pub use abort_transaction_record::AbortTransactionRecord;
 pub use aborted_txn::AbortedTxn;
+pub use access_backup_secret_request::AccessBackupSecretRequest;
+pub use access_backup_secret_response::AccessBackupSecretResponse;
 pub use access_control_entry_record::AccessControlEntryRecord;
 pub use add_offsets_to_txn_request::AddOffsetsToTxnRequest;
 pub use add_offsets_to_txn_response::AddOffsetsToTxnResponse;

@@ -15,6 +15,21 @@ use crate::{BrokerError, Client, ClientError};
 /// The most ACLs or filters in one request.
 const ENTRIES_PER_REQUEST_MAX: usize = 2_000;
 
+/// Whether a stored ACL or credential has an effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing {
+    /// It has.
+    InForce,
+    /// A restore has brought it back, and it has no effect until a request states it again.
+    Suspended,
+}
+
+impl Standing {
+    pub(super) fn from_flag(is_suspended: bool) -> Self {
+        if is_suspended { Self::Suspended } else { Self::InForce }
+    }
+}
+
 /// The ACL of a resource and an entry in a response, which may be the same struct.
 macro_rules! acl {
     ($resource:expr, $entry:expr) => {
@@ -101,18 +116,34 @@ impl<E: Env> Client<E> {
         outcomes
     }
 
-    /// The ACLs that `filter` selects, as one broker knows them. It may lag behind a change for a moment.
+    /// The ACLs in force that `filter` selects, as one broker knows them. It may lag behind a change for a moment.
     pub async fn describe_acls(&self, filter: &AclFilter) -> Result<BTreeSet<Acl>, ClientError> {
+        let stored = self.describe_stored_acls(filter).await?;
+        Ok(stored
+            .into_iter()
+            .filter(|(_, standing)| *standing == Standing::InForce)
+            .map(|(acl, _)| acl)
+            .collect())
+    }
+
+    /// Like [`Self::describe_acls`], but with the suspended ones.
+    pub async fn describe_stored_acls(
+        &self,
+        filter: &AclFilter,
+    ) -> Result<BTreeMap<Acl, Standing>, ClientError> {
         let check = |response: &wire::DescribeAclsResponse| {
             ClientError::check(|| "ACLs".to_owned(), response.error_code, response.error_message.as_deref())
         };
         let response =
             self.call(Route::Any, i16::MAX, |_| filter!(DescribeAclsRequest, filter), check).await?;
-        Ok(response
-            .resources
-            .iter()
-            .flat_map(|resource| resource.acls.iter().map(|entry| acl!(resource, entry)))
-            .collect())
+
+        let mut acls = BTreeMap::new();
+        for resource in &response.resources {
+            for entry in &resource.acls {
+                acls.insert(acl!(resource, entry), Standing::from_flag(entry.is_suspended));
+            }
+        }
+        Ok(acls)
     }
 
     /// Deletes the ACLs that the filters select, and returns them. `AclFilter::from` selects exactly one ACL.

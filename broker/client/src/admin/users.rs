@@ -8,6 +8,7 @@ use security::scram::{self, ScramMechanism};
 use wire::alter_user_scram_credentials_request::{ScramCredentialDeletion, ScramCredentialUpsertion};
 use wire::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};
 
+use super::acls::Standing;
 use crate::client::{Outcomes, Route};
 use crate::{Client, ClientError};
 
@@ -16,6 +17,9 @@ const USERS_PER_REQUEST_MAX: usize = 100;
 
 /// The iteration count of each of a user's credentials.
 pub type ScramCredentials = BTreeMap<ScramMechanism, i32>;
+
+/// The iteration count and the standing of each of a user's credentials.
+pub type StoredCredentials = BTreeMap<ScramMechanism, (i32, Standing)>;
 
 /// A change to one credential of a user. Kafka accepts only one for each user in a request.
 #[derive(Clone, Debug)]
@@ -34,10 +38,25 @@ pub enum ScramChange {
 }
 
 impl<E: Env> Client<E> {
-    /// All users that have SCRAM credentials, as one broker knows them.
+    /// All users that have SCRAM credentials in force, as one broker knows them.
     pub async fn describe_scram_credentials(
         &self,
     ) -> Result<BTreeMap<String, ScramCredentials>, ClientError> {
+        let mut users = BTreeMap::<String, ScramCredentials>::new();
+        for (user, stored) in self.describe_stored_credentials().await? {
+            for (mechanism, (iterations, standing)) in stored {
+                if standing == Standing::InForce {
+                    users.entry(user.clone()).or_default().insert(mechanism, iterations);
+                }
+            }
+        }
+        Ok(users)
+    }
+
+    /// Like [`Self::describe_scram_credentials`], but with the suspended ones.
+    pub async fn describe_stored_credentials(
+        &self,
+    ) -> Result<BTreeMap<String, StoredCredentials>, ClientError> {
         let check = |response: &wire::DescribeUserScramCredentialsResponse| {
             ClientError::check(
                 || "SCRAM credentials".to_owned(),
@@ -50,13 +69,11 @@ impl<E: Env> Client<E> {
         let build = |_| DescribeUserScramCredentialsRequest { users: Some(Vec::new()) };
         let response = self.call(Route::Any, i16::MAX, build, check).await?;
         let users = response.results.into_iter().map(|user| {
-            let credentials = user.credential_infos.iter();
-            (
-                user.user,
-                credentials
-                    .filter_map(|info| Some((ScramMechanism::from_code(info.mechanism)?, info.iterations)))
-                    .collect(),
-            )
+            let credentials = user.credential_infos.iter().filter_map(|info| {
+                let standing = Standing::from_flag(info.is_suspended);
+                Some((ScramMechanism::from_code(info.mechanism)?, (info.iterations, standing)))
+            });
+            (user.user, credentials.collect())
         });
         Ok(users.collect())
     }

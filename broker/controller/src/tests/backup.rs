@@ -206,6 +206,27 @@ fn resource_owners_come_in_pages_and_an_unchanged_one_writes_nothing() {
 }
 
 #[test]
+fn inherited_configs_need_no_bucket_and_are_deleted_with_their_topic() {
+    let mut world = World::with_broker();
+    let topic_id = model::Uuid([7; 16]);
+    let topic = wire::TopicRecord { name: "a".into(), topic_id };
+    world.append(Decision { records: vec![(topic.into(), 0)], response: () });
+
+    let mut record = |key: String| {
+        let owners = vec![AlteredResourceOwner { key, owner: Some("{}".into()) }];
+        let decision = decide_alter_resource_owners(&world.context(), &AlterResourceOwnersRequest { owners });
+        code(world.append(decision).error_code)
+    };
+    assert_eq!(record("topic/a".into()), ErrorCode::InvalidRequest);
+    assert_eq!(record(format!("inherited-configs/{topic_id}")), ErrorCode::None);
+    assert_eq!(world.image.config(&ConfigResource::resource_owners()).len(), 1);
+
+    let records = crate::topic_restore::removal_records(&world.image, topic_id);
+    world.append(Decision { records, response: () });
+    assert_eq!(world.image.config(&ConfigResource::resource_owners()).len(), 0);
+}
+
+#[test]
 fn a_former_coordinator_can_neither_hide_nor_delete_a_restored_topic() {
     use image::RestorePhase::{Complete, Records, Verifying};
     use wire::alter_backup_state_request::{RestoredTopicCreation, TopicRestoreChange, TopicRestoreValue};

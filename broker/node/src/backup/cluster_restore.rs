@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use controller::OwnedUsers;
 use env::Env;
 use image::RestorePhase::{Complete, Metadata, Records, Verifying};
 use image::{BackupKey, ConfigResource, ConfigResourceType, restore_limit_key};
@@ -66,7 +67,7 @@ impl<E: Env> Backup<E> {
         if first_phase <= Some(Metadata) {
             self.report(Problem::waiting("creating the topics, users and groups"));
             // The configs come first, so that no log is opened with another cleanup policy.
-            self.restore_records(&source).await?;
+            self.restore_records(config, &source).await?;
             self.restore_topics(&source).await?;
             self.restore_offsets(&source).await?;
             self.store_in(Some(Metadata), &[(BackupKey::RestorePhase, Records.name().to_owned())]).await?;
@@ -94,6 +95,7 @@ impl<E: Env> Backup<E> {
         let is_superseded = self.check_superseded(config, point).await?;
         let ends_at_point = config.is_exact || config.until.is_some();
         log_shortfalls(source);
+        let owned_users = self.owned_users(source).await?;
 
         let mut values = vec![
             (BackupKey::RestoreId, format!("{:016x}", self.node.env.random_u64())),
@@ -107,7 +109,7 @@ impl<E: Env> Backup<E> {
             (BackupKey::RestoreIsConditional, config.is_conditional.to_string()),
             (BackupKey::RestoreTakesOver, config.takes_bucket().to_string()),
             (BackupKey::RestoreIsSuperseded, is_superseded.to_string()),
-            (BackupKey::RestoreWarning, warning(source, config)),
+            (BackupKey::RestoreWarning, warning(source, config, &owned_users)),
         ];
 
         // The delay may have been raised since the point. Damage to a later point must not stop this restore.
@@ -169,9 +171,40 @@ impl<E: Env> Backup<E> {
         }
     }
 
-    async fn restore_records(&self, source: &RestorePlan) -> Result<(), Problem> {
+    /// The users that belonged to resources. A later point counts too, because an owner is recorded a moment after its
+    /// user is created.
+    async fn owned_users(&self, source: &RestorePlan) -> Result<OwnedUsers, Problem> {
+        let mut users = OwnedUsers::default();
+        for saved in source.timeline.points() {
+            for index in 0..saved.point.part_count(Section::Metadata) {
+                self.reader()
+                    .metadata(&saved.point, index)
+                    .await?
+                    .iter()
+                    .for_each(|record| users.add(record));
+            }
+        }
+        Ok(users)
+    }
+
+    /// Marks the credentials and ACLs that must wait for their resources, and those that waited in the original cluster.
+    async fn suspend_users(&self, source: &RestorePlan) -> Result<(), Problem> {
+        let owned = self.owned_users(source).await?;
+        let mark = |record: MetadataRecord| {
+            if controller::is_suspension(&record) { Some(record) } else { owned.suspension_of(&record) }
+        };
+        self.restore_records_in(source, &source.timeline.base.point, mark).await
+    }
+
+    async fn restore_records(&self, config: &RestoreConfig, source: &RestorePlan) -> Result<(), Problem> {
+        // First, because a client can log in and fetch before the restore is complete.
+        if config.suspends_users {
+            self.suspend_users(source).await?;
+        }
+
         let timeline = &source.timeline;
-        self.restore_records_in(source, &timeline.base.point, |_| true).await?;
+        let unless_mark = |record| Some(record).filter(|record| !controller::is_suspension(record));
+        self.restore_records_in(source, &timeline.base.point, unless_mark).await?;
 
         // A topic that was created between the points has its configs, and its owner, in the first one that has it.
         for later in &timeline.later {
@@ -185,21 +218,21 @@ impl<E: Env> Backup<E> {
                 config.resource_type == ConfigResourceType::Topic.id()
                     && (is_new(name) || *name == ConfigResource::resource_owners().name)
             };
-            self.restore_records_in(source, &later.point, is_needed).await?;
+            self.restore_records_in(source, &later.point, |record| Some(record).filter(&is_needed)).await?;
         }
         Ok(())
     }
 
+    /// Restores what `select` makes of each metadata record of a point.
     async fn restore_records_in(
         &self,
         source: &RestorePlan,
         point: &RecoveryPoint,
-        is_needed: impl Fn(&MetadataRecord) -> bool,
+        select: impl Fn(MetadataRecord) -> Option<MetadataRecord>,
     ) -> Result<(), Problem> {
         for index in 0..point.part_count(Section::Metadata) {
-            let mut saved = self.reader().metadata(point, index).await?;
-            saved.retain(&is_needed);
-            let records = self.restored_records(source, saved)?;
+            let saved = self.reader().metadata(point, index).await?;
+            let records = self.restored_records(source, saved.into_iter().filter_map(&select).collect())?;
 
             for records in records.chunks(REQUEST_ITEM_COUNT) {
                 self.alter(

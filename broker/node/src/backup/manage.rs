@@ -14,9 +14,9 @@ use super::{Backup, Duty, Problem};
 use crate::remote::RemoteErrorKind;
 
 /// Sorts before the name of every point.
-const BEFORE_ALL_POINTS: &str = "0";
+pub(super) const BEFORE_ALL_POINTS: &str = "0";
 
-fn api_error(problem: Problem) -> ApiError {
+pub(super) fn api_error(problem: Problem) -> ApiError {
     // Clients retry what may pass by itself.
     let is_passing = problem.reason.is_empty() || problem.reason == RemoteErrorKind::Unreachable.name();
     let code = if is_passing { ErrorCode::CoordinatorNotAvailable } else { ErrorCode::InvalidRequest };

@@ -23,6 +23,7 @@ use remote::{
 };
 
 use super::cut::Cut;
+use super::last_point::is_point_requested;
 use super::parts::SectionWriter;
 use super::{Backup, Problem};
 use crate::coordinators::OFFSETS_TOPIC;
@@ -116,7 +117,8 @@ impl<E: Env> Backup<E> {
             Ok(()) => {
                 self.report.lock().clear_problem();
                 self.wait_until(|| {
-                    has_passed(if self.is_requested() { INTERVAL_MIN } else { self.interval() })
+                    let is_requested = is_point_requested(&self.metadata.image());
+                    has_passed(if is_requested { INTERVAL_MIN } else { self.interval() })
                 })
                 .await;
             }
@@ -125,12 +127,6 @@ impl<E: Env> Backup<E> {
                 self.wait_until(|| has_passed(self.interval().min(FAILURE_BACKOFF))).await;
             }
         }
-    }
-
-    /// Whether a client waits for a point after the newest.
-    fn is_requested(&self) -> bool {
-        let after = self.value::<String>(BackupKey::RequestedAfter);
-        after.is_some() && after >= self.value(BackupKey::Point)
     }
 
     async fn write_point(&self, generation: Option<u32>, started: Instant) -> Result<(), Problem> {

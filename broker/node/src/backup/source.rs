@@ -1,5 +1,6 @@
 //! Plans the restore of a new cluster, from its settings and from what it has stored since.
 
+use controller::OwnedUsers;
 use env::Env;
 use image::RestorePhase;
 use restore::{Check, ClusterSelection, Moment, Planner, RestoreEnd, RestorePlan, Scope, Timeline, listed};
@@ -78,8 +79,8 @@ fn selection(config: &RestoreConfig) -> ClusterSelection<'_> {
     ClusterSelection { topics: &config.topics, excluded: &config.excluded_topics, is_exact: config.is_exact }
 }
 
-/// What the restored cluster lacks; empty if that is nothing.
-pub(super) fn warning(source: &RestorePlan, config: &RestoreConfig) -> String {
+/// What the restored cluster lacks, or may have too much of; empty if that is nothing.
+pub(super) fn warning(source: &RestorePlan, config: &RestoreConfig, owned_users: &OwnedUsers) -> String {
     let mut sentences = source.partition_warnings();
     sentences.extend(source.cluster_warnings());
 
@@ -90,6 +91,19 @@ pub(super) fn warning(source: &RestorePlan, config: &RestoreConfig) -> String {
         sentences.push(format!(
             "the restore's settings left out these topics, which `ottla backups restore` can still bring back: {}",
             listed(&left_out)
+        ));
+    }
+
+    let users = owned_users.names();
+    if !config.suspends_users && !users.is_empty() {
+        tracing::warn!(
+            users = users.join(","),
+            "restoring users that may have been revoked since the recovery point"
+        );
+        sentences.push(format!(
+            "these users belonged to KafkaUser resources, and have their access of the recovery point even if it was revoked \
+             since: {}",
+            listed(&users)
         ));
     }
     sentences.join("; ")

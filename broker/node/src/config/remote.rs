@@ -29,6 +29,8 @@ pub struct RemoteConfig {
     pub check_interval: Duration,
     /// How often a leader looks for objects that its head does not name.
     pub sweep_interval: Duration,
+    /// `ottla.remote.backup.at.shutdown`.
+    pub backs_up_at_shutdown: bool,
     /// `None` without `ottla.restore.point`.
     pub restore: Option<RestoreConfig>,
 }
@@ -47,6 +49,8 @@ pub struct RestoreConfig {
     /// `ottla.restore.if.backup.exists`: without a backup the cluster starts empty, and with one it takes the bucket over
     /// once its owner is gone.
     pub is_conditional: bool,
+    /// `ottla.restore.suspend.users`.
+    pub suspends_users: bool,
     /// `ottla.restore.topics`; empty for all.
     pub topics: BTreeSet<String>,
     /// `ottla.restore.exclude.topics`.
@@ -69,6 +73,7 @@ impl RestoreConfig {
             is_exact: false,
             until: None,
             is_conditional: false,
+            suspends_users: false,
             topics: BTreeSet::new(),
             excluded_topics: BTreeSet::new(),
             broker_count: 0,
@@ -90,6 +95,7 @@ impl RemoteConfig {
             request_timeout: Duration::from_secs(30),
             check_interval: Duration::from_secs(60),
             sweep_interval: Duration::from_hours(24),
+            backs_up_at_shutdown: false,
             restore: None,
         }
     }

@@ -3,12 +3,12 @@
 use env::Env;
 use model::ErrorCode;
 use wire::{
-    AlterBackupStateRequest, AlterBackupStateResponse, AlterResourceOwnersRequest,
-    AlterResourceOwnersResponse, ApiKey, CheckBackupPartitionsRequest, CheckBackupPartitionsResponse,
-    CopyGroupOffsetsRequest, CopyGroupOffsetsResponse, CutBackupRequest, CutBackupResponse,
-    DescribeResourceOwnersRequest, DescribeResourceOwnersResponse, ListRecoveryPointsRequest,
-    ListRecoveryPointsResponse, ManageBackupRequest, ManageBackupResponse, RestoreTopicRequest,
-    RestoreTopicResponse,
+    AccessBackupSecretRequest, AccessBackupSecretResponse, AlterBackupStateRequest, AlterBackupStateResponse,
+    AlterResourceOwnersRequest, AlterResourceOwnersResponse, ApiKey, CheckBackupPartitionsRequest,
+    CheckBackupPartitionsResponse, CopyGroupOffsetsRequest, CopyGroupOffsetsResponse, CutBackupRequest,
+    CutBackupResponse, DescribeResourceOwnersRequest, DescribeResourceOwnersResponse,
+    ListRecoveryPointsRequest, ListRecoveryPointsResponse, ManageBackupRequest, ManageBackupResponse,
+    RestoreTopicRequest, RestoreTopicResponse,
 };
 
 use super::{BrokerParts, Call};
@@ -169,6 +169,22 @@ pub(crate) async fn copy_offsets<E: Env>(
             CopyGroupOffsetsResponse { offsets: remote::encode_items(&offsets), ..Default::default() }
         }
         Err(code) => failed!(CopyGroupOffsetsResponse, code, code),
+    }
+}
+
+pub(crate) async fn access_secret<E: Env>(
+    parts: BrokerParts<E>,
+    call: Call<E>,
+    request: AccessBackupSecretRequest,
+) -> AccessBackupSecretResponse {
+    require_node_listener!(call, AccessBackupSecretResponse);
+    let Some(backup) = parts.backup else {
+        return failed!(AccessBackupSecretResponse, ErrorCode::InvalidRequest, NO_BUCKET);
+    };
+
+    match Box::pin(backup.access_secret(request)).await {
+        Ok(ciphertext) => AccessBackupSecretResponse { ciphertext, ..Default::default() },
+        Err(error) => failed!(AccessBackupSecretResponse, error.code, error.message),
     }
 }
 

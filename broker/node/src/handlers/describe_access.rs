@@ -224,7 +224,9 @@ fn by_certificate<E: Env>(call: &Call<E>, chain: &[&[u8]]) -> Identified {
             Some(identity) => security.principal_of(&identity.subject),
         };
         return principal
-            .map(|principal| (principal, None))
+            .and_then(|principal| {
+                call.credentials().check_certificate_of(&principal).map(|()| (principal, None))
+            })
             .map_err(|reason| vec![format!("{name}: {reason}")]);
     }
     Err(reasons)

@@ -180,6 +180,9 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::CheckBackupPartitions => {
                 respond(call, body, |call, request| h::backup::check_partitions(self.clone(), call, request))
             }
+            ApiKey::AccessBackupSecret => {
+                respond(call, body, |call, request| h::backup::access_secret(self.clone(), call, request))
+            }
             ApiKey::ManageBackup => {
                 respond(call, body, |_, request| h::backup::manage(self.clone(), request))
             }

@@ -7,6 +7,7 @@ use env::Env;
 use security::audit::Lifecycle;
 
 use super::Node;
+use crate::backup::await_last_point;
 
 /// How long a controlled shutdown may take. The metadata log may be waiting for free disk space.
 const CONTROLLED_SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -19,6 +20,9 @@ impl<E: Env> Node<E> {
     /// Hands over the leaderships and closes everything. Returns `false` if something could not be closed; the next start then
     /// recovers the logs.
     pub async fn stop(self) -> bool {
+        let backup = self.broker.as_ref().and_then(|broker| broker.backup.as_deref());
+        Box::pin(await_last_point(&self.context, &self.metadata, backup)).await;
+
         let is_clean = self.close().await;
         self.context.audit.record_lifecycle(Lifecycle::Stop);
 

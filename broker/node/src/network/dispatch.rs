@@ -241,6 +241,7 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::DescribeSession,
     ApiKey::CutBackup,
     ApiKey::DescribeBrokerProblems,
+    ApiKey::AccessBackupSecret,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

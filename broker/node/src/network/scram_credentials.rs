@@ -7,11 +7,12 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use image::{DelegationToken, MetadataImage, ScramCredential};
+use image::{ConfigResource, DelegationToken, MetadataImage, ScramCredential, Suspendable};
 use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 use model::TimestampMs;
 use parking_lot::Mutex;
+use security::Principal;
 use security::delegation::{TokenKey, TokenLookup};
 use security::scram::{Credential, ScramMechanism};
 use wire::MetadataRecord;
@@ -36,6 +37,8 @@ struct State {
     tokens: OrdMap<String, DelegationToken>,
     /// The credentials of the tokens that were used on this node, by mechanism and token id.
     derived: BTreeMap<Key, Credential>,
+    /// The marks of what a restore has suspended.
+    suspensions: OrdMap<String, String>,
     /// Whether `stored` is from committed metadata.
     has_caught_up: bool,
 }
@@ -83,10 +86,12 @@ impl ScramCredentials {
     }
 
     fn replace(&self, state: &mut State, image: &MetadataImage) {
-        let State { stored, created_in, tokens, derived, has_caught_up } = state;
+        let State { stored, created_in, tokens, derived, suspensions, has_caught_up } = state;
+        *suspensions = image.config(&ConfigResource::suspensions());
         let version = self.version() + 1;
         let mut has_changed = false;
-        for change in stored.diff(&image.scram) {
+        let in_force = image.credentials_in_force();
+        for change in stored.diff(&in_force) {
             has_changed = true;
             match change {
                 DiffItem::Update { .. } if *has_caught_up => {}
@@ -97,7 +102,7 @@ impl ScramCredentials {
             }
         }
 
-        *stored = image.scram.clone();
+        *stored = in_force;
         for change in tokens.diff(&image.delegation_tokens) {
             has_changed = true;
             if let DiffItem::Remove(id, _) = change {
@@ -117,6 +122,16 @@ impl ScramCredentials {
 
     pub(crate) fn get(&self, mechanism: ScramMechanism, user: &str) -> Option<Credential> {
         self.state.lock().stored.get(&key(mechanism, user)).map(credential)
+    }
+
+    /// Fails if a restore has suspended the logins of this principal with a client certificate.
+    pub(crate) fn check_certificate_of(&self, principal: &Principal) -> Result<(), String> {
+        if !self.state.lock().suspensions.contains_key(&Suspendable::Certificates(principal.name()).key()) {
+            return Ok(());
+        }
+        Err(format!(
+            "the certificates of {principal} are suspended since the restore, until a KafkaUser claims it"
+        ))
     }
 
     pub(crate) fn token(&self, token_key: &TokenKey, mechanism: ScramMechanism, id: &str) -> TokenLookup {

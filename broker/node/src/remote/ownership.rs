@@ -1,12 +1,13 @@
 //! Whether this cluster may write to the bucket: its role, and the periodic check that keeps that and the status current.
 //!
 //! `claim` makes one check, `probe` tests the store first, and `owner_query` finds out whether another owner still runs.
-//! `deletion` is here because every deletion confirms the ownership again.
+//! `deletion` and `secrets` are here because each of their changes confirms the ownership again.
 
 mod claim;
 mod deletion;
 mod owner_query;
 mod probe;
+mod secrets;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

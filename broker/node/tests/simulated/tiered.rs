@@ -5,6 +5,7 @@ mod clocks;
 mod copy_delay;
 mod costs;
 mod holds;
+mod last_points;
 mod listings;
 mod losses;
 mod lost_segments;
@@ -17,6 +18,7 @@ mod rebuilds;
 mod restore;
 mod restore_faults;
 mod retention;
+mod revoked_users;
 mod stores;
 mod takeovers;
 mod topic_restore;
@@ -55,6 +57,8 @@ struct Cluster {
     env: SimEnv,
     /// Stops broker 1 cleanly.
     stop: Arc<tokio::sync::Notify>,
+    /// Stops the other nodes cleanly.
+    stop_others: Arc<tokio::sync::Notify>,
     client: Client<SimEnv>,
 }
 
@@ -120,6 +124,7 @@ impl Cluster {
             env,
             client,
             stop: Arc::default(),
+            stop_others: Arc::default(),
         };
         for node in 0..3 {
             let endpoint =
@@ -178,7 +183,7 @@ impl Cluster {
             [("ottla.remote.url", "sim://bucket"), ("transaction.partition.verification.enable", "false")];
         config.static_config.extend(keys.map(|(key, value)| (key.to_owned(), value.to_owned())));
 
-        let stop = if node == 1 { Arc::clone(&self.stop) } else { Arc::default() };
+        let stop = if node == 1 { Arc::clone(&self.stop) } else { Arc::clone(&self.stop_others) };
         self.host(node).start(|env| async move {
             let node = ottla_node::Node::start(env, config).await.unwrap();
             tokio::select! {

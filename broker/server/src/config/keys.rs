@@ -24,9 +24,11 @@ pub(super) const RESTORE_TAKEOVER: &str = "ottla.restore.takeover";
 pub(super) const RESTORE_EXACT: &str = "ottla.restore.exact";
 pub(super) const RESTORE_UNTIL: &str = "ottla.restore.until";
 pub(super) const RESTORE_IF_EXISTS: &str = "ottla.restore.if.backup.exists";
+pub(super) const RESTORE_SUSPENDS_USERS: &str = "ottla.restore.suspend.users";
 pub(super) const RESTORE_TOPICS: &str = "ottla.restore.topics";
 pub(super) const RESTORE_EXCLUDED: &str = "ottla.restore.exclude.topics";
 pub(super) const RESTORE_BROKERS: &str = "ottla.restore.brokers";
+pub(super) const BACKUP_AT_SHUTDOWN: &str = "ottla.remote.backup.at.shutdown";
 pub(super) const REMOTE_MEMORY: &str = "ottla.remote.memory.bytes";
 pub(super) const SUPER_USERS: &str = "super.users";
 pub(super) const ALLOW_WITHOUT_ACLS: &str = "allow.everyone.if.no.acl.found";
@@ -222,6 +224,13 @@ pub const OWN_KEYS: &[OwnKey] = &[
               name for Google, or an encryption scope for Azure. If empty, the bucket's default.",
     },
     OwnKey {
+        name: BACKUP_AT_SHUTDOWN,
+        is_per_listener: false,
+        default: "false",
+        doc: "Whether a node that is told to stop first waits for [a last recovery point](../concepts/backup.md#the-last-point), \
+              for at most 15 seconds. Set it on the controllers too. The operator's pods set it.",
+    },
+    OwnKey {
         name: REMOTE_OWNER,
         is_per_listener: false,
         default: "",
@@ -273,6 +282,13 @@ pub const OWN_KEYS: &[OwnKey] = &[
         default: "false",
         doc: "Whether a new cluster starts empty if its bucket has no backup. Otherwise it restores the backup, and takes \
               the bucket over [once its owner is gone](../concepts/restore.md#one-manifest-for-the-first-day-and-for-a-disaster).",
+    },
+    OwnKey {
+        name: RESTORE_SUSPENDS_USERS,
+        is_per_listener: false,
+        default: "false",
+        doc: "Whether a restore [suspends](../concepts/restore.md#users-after-a-restore) the logins and ALLOW ACLs that a \
+              `KafkaUser` owned. The operator's pods set it.",
     },
     OwnKey {
         name: RESTORE_TAKEOVER,

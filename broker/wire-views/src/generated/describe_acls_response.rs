@@ -54,6 +54,9 @@ impl Json for AclDescription {
         object.insert("host".to_owned(), self.host.json(version));
         object.insert("operation".to_owned(), self.operation.json(version));
         object.insert("permissionType".to_owned(), self.permission_type.json(version));
+        if version >= 2 && self.is_suspended {
+            object.insert("isSuspended".to_owned(), self.is_suspended.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -65,6 +68,7 @@ impl Sample for AclDescription {
             host: Sample::sample(random, version),
             operation: Sample::sample(random, version),
             permission_type: Sample::sample(random, version),
+            is_suspended: false,
         }
     }
 }

@@ -52,12 +52,19 @@ impl Json for CredentialInfo {
         let mut object = Map::new();
         object.insert("mechanism".to_owned(), self.mechanism.json(version));
         object.insert("iterations".to_owned(), self.iterations.json(version));
+        if self.is_suspended {
+            object.insert("isSuspended".to_owned(), self.is_suspended.json(version));
+        }
         Value::Object(object)
     }
 }
 
 impl Sample for CredentialInfo {
     fn sample(random: &mut Random, version: i16) -> Self {
-        Self { mechanism: Sample::sample(random, version), iterations: Sample::sample(random, version) }
+        Self {
+            mechanism: Sample::sample(random, version),
+            iterations: Sample::sample(random, version),
+            is_suspended: false,
+        }
     }
 }

@@ -145,6 +145,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::DescribeSession, Some((0, 0)), Some((0, 0))),
     (ApiKey::CutBackup, Some((0, 0)), None),
     (ApiKey::DescribeBrokerProblems, Some((0, 0)), None),
+    (ApiKey::AccessBackupSecret, Some((0, 0)), None),
 ];
 
 #[cfg(test)]

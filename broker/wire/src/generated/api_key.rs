@@ -111,4 +111,5 @@ crate::api_key::api_keys! {
     20016 DescribeSession 0..=0 Some(0);
     20017 CutBackup 0..=0 Some(0);
     20018 DescribeBrokerProblems 0..=0 Some(0);
+    20019 AccessBackupSecret 0..=0 Some(0);
 }

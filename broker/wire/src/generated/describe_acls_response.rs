@@ -114,6 +114,7 @@ pub struct AclDescription {
     pub host: String,
     pub operation: i8,
     pub permission_type: i8,
+    pub is_suspended: bool,
 }
 
 impl AclDescription {
@@ -123,10 +124,17 @@ impl AclDescription {
         let host = d.string(flexible)?;
         let operation = d.i8()?;
         let permission_type = d.i8()?;
+        let mut is_suspended = false;
         if flexible {
-            d.skip_tagged_fields()?;
+            d.tagged_fields(|d, tag| {
+                match tag {
+                    20000 => is_suspended = d.bool()?,
+                    _ => return Ok(false),
+                }
+                Ok(true)
+            })?;
         }
-        Ok(Self { principal, host, operation, permission_type })
+        Ok(Self { principal, host, operation, permission_type, is_suspended })
     }
 
     pub(super) fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
@@ -136,7 +144,14 @@ impl AclDescription {
         e.i8(self.operation);
         e.i8(self.permission_type);
         if flexible {
-            e.no_tagged_fields();
+            let has_is_suspended = self.is_suspended;
+            e.unsigned_varint(u32::from(has_is_suspended));
+            if has_is_suspended {
+                e.tagged_field(20000, |e| {
+                    e.bool(self.is_suspended);
+                    Ok(())
+                })?;
+            }
         }
         Ok(())
     }

@@ -110,20 +110,36 @@ impl DescribeUserScramCredentialsResult {
 pub struct CredentialInfo {
     pub mechanism: i8,
     pub iterations: i32,
+    pub is_suspended: bool,
 }
 
 impl CredentialInfo {
     pub(super) fn decode(d: &mut Decoder, _version: i16) -> Result<Self, DecodeError> {
         let mechanism = d.i8()?;
         let iterations = d.i32()?;
-        d.skip_tagged_fields()?;
-        Ok(Self { mechanism, iterations })
+        let mut is_suspended = false;
+        d.tagged_fields(|d, tag| {
+            match tag {
+                20000 => is_suspended = d.bool()?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
+        Ok(Self { mechanism, iterations, is_suspended })
     }
 
     pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
         e.i8(self.mechanism);
         e.i32(self.iterations);
-        e.no_tagged_fields();
+        let has_is_suspended = self.is_suspended;
+        e.unsigned_varint(u32::from(has_is_suspended));
+        if has_is_suspended {
+            e.tagged_field(20000, |e| {
+                e.bool(self.is_suspended);
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 }

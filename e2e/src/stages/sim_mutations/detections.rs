@@ -234,6 +234,10 @@ pub fn detecting_test(mistake: Mistake) -> Test {
             Node.test("tiered::takeovers::a_topic_that_an_earlier_owner_has_deleted_is_erased"),
         Mistake::ExpiryTrustsTheWallClock =>
             Node.test("tiered::clocks::brokers_that_start_with_a_clock_far_ahead_expire_nothing_early"),
+        Mistake::RestoredUsersAreNotSuspended =>
+            Node.test("tiered::revoked_users::what_a_resource_owned_is_suspended_until_it_is_stated_again"),
+        Mistake::ShutdownWritesNoPoint =>
+            Node.test("tiered::last_points::nodes_that_stop_together_write_a_last_point"),
         Mistake::HeadIsNotRebuilt =>
             Node.test("tiered::takeovers::a_cluster_that_takes_its_bucket_back_has_its_tiered_records"),
         Mistake::LogFollowsAnotherOwnersStart =>
@@ -306,6 +310,8 @@ pub fn detecting_test(mistake: Mistake) -> Test {
             Controller.test("tests::alter_partition::a_reassignment_completes_when_its_replica_is_in_sync"),
         Mistake::ProducerIdsAreGivenTwice =>
             Controller.test("tests::lifecycle::producer_ids_never_repeat"),
+        Mistake::InheritedConfigsNeedABucket =>
+            Controller.test("tests::backup::inherited_configs_need_no_bucket_and_are_deleted_with_their_topic"),
         Mistake::ConfigsOutliveTheirTopic =>
             Image.test("tests::removing_a_topic_removes_its_configs"),
         Mistake::NewTopicTakesAnOldLog =>

@@ -120,6 +120,17 @@ impl ChangeRequest for wire::AlterResourceOwnersRequest {
     }
 }
 
+impl ChangeRequest for wire::AccessBackupSecretRequest {
+    fn is_change(&self, _: &dyn Sender) -> bool {
+        self.is_write
+    }
+
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
+        let activity = if self.ciphertext.is_empty() { Activity::Delete } else { Activity::Update };
+        emit(only_change(activity, Resource::new("backup-secret", &self.name), response.error_code));
+    }
+}
+
 fn only_change(activity: Activity, resource: Resource, error_code: i16) -> Change {
     Change { activity, resource, error_code: Some(error_code) }
 }

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use controller::{ApiError, acl_of};
+use controller::{ApiError, effective_acl};
 use image::MetadataImage;
-use imbl::ordmap::DiffItem;
 use model::{ErrorCode, Uuid};
 use parking_lot::RwLock;
 use security::acl::{
@@ -60,19 +59,21 @@ impl AccessControl {
         let mut slot = self.authorizer.write();
         let Some(authorizer) = &mut *slot else {
             let mut authorizer = Authorizer::new(self.config.clone());
-            image.acls.values().for_each(|entry| authorizer.insert(&acl_of(entry)));
+            image
+                .acls
+                .keys()
+                .filter_map(|id| effective_acl(image, *id))
+                .for_each(|acl| authorizer.insert(&acl));
             *slot = Some(authorizer);
             return;
         };
-        for change in before.acls.diff(&image.acls) {
+        for id in image.changed_acls(before) {
             self.version.fetch_add(1, Ordering::Release);
-            match change {
-                DiffItem::Add(_, entry) => authorizer.insert(&acl_of(entry)),
-                DiffItem::Remove(_, entry) => authorizer.remove(&acl_of(entry)),
-                DiffItem::Update { old: (_, old), new: (_, new) } => {
-                    authorizer.remove(&acl_of(old));
-                    authorizer.insert(&acl_of(new));
-                }
+            if let Some(old) = effective_acl(before, id) {
+                authorizer.remove(&old);
+            }
+            if let Some(new) = effective_acl(image, id) {
+                authorizer.insert(&new);
             }
         }
     }

@@ -61,6 +61,7 @@ on_cluster!(CopyGroupOffsetsRequest: ClusterAction, error_message);
 on_cluster!(CutBackupRequest: ClusterAction, error_message);
 on_cluster!(DescribeResourceOwnersRequest: ClusterAction, error_message);
 on_cluster!(AlterResourceOwnersRequest: ClusterAction, error_message);
+on_cluster!(AccessBackupSecretRequest: ClusterAction, error_message);
 // The enclosed request is then authorized as its client's.
 on_cluster!(EnvelopeRequest: ClusterAction);
 

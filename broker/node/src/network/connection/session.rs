@@ -81,6 +81,7 @@ impl Session {
                 CertificateIdentity::parse(der).ok_or("the client certificate cannot be parsed")?;
             if !has_sasl {
                 principal = security.principal_of(&identity.subject)?;
+                server.credentials.check_certificate_of(&principal)?;
             }
             let mut refused = security.refused_serials.subscribe();
             refused.mark_changed();
