@@ -1816,12 +1816,12 @@ spec:
                           type: object
                         autoReplace:
                           description: |-
-                            Replaces a local volume whose Kubernetes Node was deleted, if other nodes have all of its data.
-                            `{}` enables it.
+                            Replaces a local volume that has become empty, or whose Kubernetes Node was deleted, if other nodes have all of its
+                            data. `{}` enables it.
                           properties:
                             afterSeconds:
                               default: 600
-                              description: How long the Node must stay deleted. A machine that registers again in this time keeps its volumes.
+                              description: How long the Node must stay deleted, or the volume empty. A machine that returns with its data in this time keeps it.
                               maximum: 604800
                               minimum: 10
                               type: integer
@@ -2176,6 +2176,26 @@ spec:
                     maximum: 315360000
                     minimum: 0
                     type: integer
+                  secretBackupKey:
+                    description: |-
+                      Makes the backup also keep the operator's CAs, the refused certificates and the users' generated credentials,
+                      encrypted with this key, so that a rebuild changes nothing for clients. Keep a copy of the key outside Kubernetes.
+                    properties:
+                      secretName:
+                        description: |-
+                          A Secret whose entry `key` has at least 32 random characters, as from `openssl rand -base64 32`. After a change of
+                          the key, its entry `previous-key` can hold the one before.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                    required:
+                    - secretName
+                    type: object
+                    x-kubernetes-validations:
+                    - fieldPath: .secretName
+                      message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
+                      reason: FieldValueForbidden
+                      rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                   takeoverGeneration:
                     description: |-
                       Takes over a bucket whose generation is lower; its previous owner can then only read. The condition
@@ -2218,6 +2238,10 @@ spec:
                 - message: "a directory takes no proxy or kmsKey: remove them"
                   reason: FieldValueForbidden
                   rule: "!self.url.startsWith('file:') || !(has(self.proxy) || has(self.kmsKey))"
+                - fieldPath: .secretBackupKey
+                  message: "the secrets are a part of the backup: set backup to true, or remove this field"
+                  reason: FieldValueForbidden
+                  rule: "!has(self.secretBackupKey) || has(self.backup) && self.backup"
                 - fieldPath: .kmsKey
                   message: use a key's id, ARN or alias for s3://, projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/KEY for gs://, or the name of an encryption scope for azure://
                   reason: FieldValueForbidden
@@ -3281,7 +3305,7 @@ spec:
                 description: |-
                   Present while a new cluster with a backup has not owned its bucket yet. It is not ready until then.
                   NewVolumes: The operator has created them, so the cluster is empty.
-                  ExistingVolumes: They are older than the status. The wait also ends if they have topics.
+                  ExistingVolumes: They are older than the status. If they have topics, the cluster's other resources do not wait.
                 enum:
                 - NewVolumes
                 - ExistingVolumes
@@ -3480,9 +3504,9 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               lostVolumes:
-                description: "With `storage.autoReplace`: the local volumes whose Kubernetes Nodes were deleted."
+                description: "With `storage.autoReplace`: the local volumes that are empty, or whose Kubernetes Nodes were deleted."
                 items:
-                  description: A local volume whose Kubernetes Node was deleted.
+                  description: A local volume that is empty, or whose Kubernetes Node was deleted.
                   properties:
                     machine:
                       description: The Kubernetes node, as the PersistentVolume's node affinity names it.
@@ -3494,7 +3518,7 @@ spec:
                       description: Name of the PersistentVolumeClaim.
                       type: string
                     since:
-                      description: When the operator first found the Node missing, in RFC 3339.
+                      description: When the operator first found the Node missing or the volume empty, in RFC 3339.
                       type: string
                   required:
                   - pvc
@@ -4038,6 +4062,28 @@ spec:
                 - replicas
                 - readyReplicas
                 type: object
+              secretRestore:
+                description: "With `remoteStorage.secretBackupKey`: whether this resource has got the secrets of an earlier one from the bucket."
+                properties:
+                  phase:
+                    description: |-
+                      How far it is. The cluster and its other resources wait during `Pending` and `Loading`.
+                      Pending: The bucket has not been read yet, so the CAs may still be replaced.
+                      Loading: The CAs are restored, and the brokers get time to load them.
+                      Complete: The CAs are in use. Each user gets its credentials when its resource appears.
+                      NothingFound: The bucket had no secrets of an earlier `KafkaCluster`.
+                    enum:
+                    - Pending
+                    - Loading
+                    - Complete
+                    - NothingFound
+                    type: string
+                  time:
+                    description: When the CAs were restored, in RFC 3339.
+                    type: string
+                required:
+                - phase
+                type: object
               topicPolicies:
                 description: |-
                   Present while the operator manages the brokers' topic policies. The condition `TopicPoliciesReady` says whether
@@ -4046,6 +4092,70 @@ spec:
                   enforcedHash:
                     description: Hash of the policies that a broker has last reported, if it had any.
                     type: string
+                type: object
+              unmanaged:
+                description: What Kafka has, and no resource declares. That is information, and affects no condition.
+                properties:
+                  acls:
+                    description: The ACLs of principals for which no `KafkaUser` has `spec.authorization`.
+                    properties:
+                      count:
+                        description: How many there are.
+                        minimum: 0
+                        type: integer
+                      names:
+                        description: The first 50, each shortened to 300 bytes.
+                        items:
+                          type: string
+                        type: array
+                    required:
+                    - count
+                    type: object
+                  suspendedUsers:
+                    description: The users with a restored password or ALLOW that is suspended, because no resource has claimed it.
+                    properties:
+                      count:
+                        description: How many there are.
+                        minimum: 0
+                        type: integer
+                      names:
+                        description: The first 50, each shortened to 300 bytes.
+                        items:
+                          type: string
+                        type: array
+                    required:
+                    - count
+                    type: object
+                  topics:
+                    description: The topics without a `KafkaTopic`, except internal ones and the read-only copies of links.
+                    properties:
+                      count:
+                        description: How many there are.
+                        minimum: 0
+                        type: integer
+                      names:
+                        description: The first 50, each shortened to 300 bytes.
+                        items:
+                          type: string
+                        type: array
+                    required:
+                    - count
+                    type: object
+                  users:
+                    description: The users with a password or an ACL, and without a `KafkaUser`.
+                    properties:
+                      count:
+                        description: How many there are.
+                        minimum: 0
+                        type: integer
+                      names:
+                        description: The first 50, each shortened to 300 bytes.
+                        items:
+                          type: string
+                        type: array
+                    required:
+                    - count
+                    type: object
                 type: object
               upgradingTo:
                 description: |-

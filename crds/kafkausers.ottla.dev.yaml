@@ -213,9 +213,8 @@ spec:
                               minLength: 1
                               type: string
                             patternType:
-                              default: literal
                               description: |-
-                                How `name` is compared.
+                                How `name` is compared. Defaults to `literal`.
                                 literal: The resource has exactly this name.
                                 prefix: The resource's name starts with this name.
                                 prefixed: The same as `prefix`.
@@ -256,11 +255,10 @@ spec:
                           - fieldPath: .name
                             message: "there is only one cluster: remove name and patternType"
                             reason: FieldValueForbidden
-                            rule: self.type != 'cluster' || self.patternType == 'literal' && (!has(self.name) || self.name == 'kafka-cluster')
+                            rule: self.type != 'cluster' || (!has(self.patternType) || self.patternType == 'literal') && (!has(self.name) || self.name == 'kafka-cluster')
                         type:
-                          default: allow
                           description: |-
-                            Whether the rule allows or denies.
+                            Whether the rule allows or denies. Defaults to `allow`.
                             allow: The operations are allowed.
                             deny: The operations are denied, even if another ACL allows them.
                           enum:

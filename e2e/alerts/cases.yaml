@@ -553,6 +553,17 @@ KafkaReplicasNotSpread:
   series:
     'ottla_operator_cluster_condition{$resource, condition="ReplicasSpread", status="True", reason="AsWanted"}': 1x61
 
+KafkaSecretsNotBackedUp:
+- name: the Secret with the key is gone
+  at: 16m
+  fires: '$cluster'
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="SecretsBackedUp", status="False", reason="SecretNotFound"}': 1x16
+- name: they are saved
+  at: 16m
+  series:
+    'ottla_operator_cluster_condition{$resource, condition="SecretsBackedUp", status="True", reason="AsWanted"}': 1x16
+
 CertificateExpiration:
 - name: the nodes have 30 days left
   at: 16m

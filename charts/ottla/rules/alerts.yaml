@@ -394,6 +394,14 @@ groups:
       summary: Replicas or voters share a Kubernetes node.
       description: 'The loss of one Kubernetes node can make {{ $labels.namespace }}/{{ $labels.kafka_cluster }} unavailable.'
       runbook_url: docs/runbooks/alerts.md#kafkareplicasnotspread
+  - alert: KafkaSecretsNotBackedUp
+    expr: max by (namespace, kafka_cluster) (ottla:cluster_condition{condition="SecretsBackedUp", status="False"})
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: The backup lacks the current CAs, passwords or revocations.
+      description: 'A rebuild of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} would get outdated credentials.'
+      runbook_url: docs/runbooks/alerts.md#kafkasecretsnotbackedup
   - alert: CertificateExpiration
     expr: |-
       min by (namespace, kafka_cluster, listener) (label_replace(label_replace(

@@ -336,12 +336,17 @@ spec:
                 type: object
               inheritedConfig:
                 description: |-
-                  The config keys that keep their restored or moved values, or those that a topic with state needs, until
-                  `spec.config` sets them.
+                  The config keys that keep their values until `spec.config` sets them: those from a restore, a mirror link or a
+                  move, and those that a topic with state needs.
                 items:
                   type: string
                 type: array
                 x-kubernetes-list-type: atomic
+              inheritedFromLink:
+                description: |-
+                  The topic's state when `inheritedConfig` last got keys from a mirror link: `Copying`, `Unlinked`, or `Switched-`
+                  and the number of the promotion or failover.
+                type: string
               observedGeneration:
                 default: -1
                 description: The `metadata.generation` that this status is based on; -1 until the first reconciliation.
@@ -351,6 +356,21 @@ spec:
                 description: Current number of partitions.
                 format: int32
                 type: integer
+              previousTopic:
+                description: The deleted topic that had this name before, for as long as the backup may have it.
+                properties:
+                  checkedAt:
+                    description: When the backup was last checked, in RFC 3339 format. That is repeated every hour.
+                    type: string
+                  point:
+                    description: The newest recovery point that has it. Absent if the backup could not be checked.
+                    type: string
+                  topicId:
+                    description: Its topic ID, for `spec.restore.topicId`.
+                    type: string
+                required:
+                - topicId
+                type: object
               replicas:
                 description: Current replication factor.
                 maximum: 32767

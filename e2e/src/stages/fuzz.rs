@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{process, programs};
 
-const TARGETS: [&str; 22] = [
+const TARGETS: [&str; 23] = [
     "requests",
     "responses",
     "record_batches",
@@ -25,6 +25,7 @@ const TARGETS: [&str; 22] = [
     "transaction_log",
     "storage_files",
     "remote_objects",
+    "saved_secrets",
     "properties",
     "manifests",
     "authentication",

@@ -25,7 +25,7 @@ data:
     if obj.metadata.deletionTimestamp ~= nil then
       return {status = "Progressing", message = "waiting for the deletion to complete"}
     end
-    if ready.reason == "Stopped" then
+    if ready.reason == "Stopped" or ready.reason == "ClusterStopped" then
       return health("Suspended", ready)
     end
     local is_held = ready.reason == "Paused" or ready.reason == "WaitingForApproval"

@@ -10,17 +10,18 @@ pub use connect::missing_connect_rights;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::UserPart;
-use client::{Client, ClientError, QuotaEntity, ScramChange, ScramCredentials, first_error};
+use client::{Client, ClientError, QuotaEntity, ScramChange, Standing, StoredCredentials, first_error};
 use env::Env;
 use model::ErrorCode;
+use plan::unmanaged::{StoredAccess, user_of};
 use plan::users::{Account, Changes, ITERATIONS};
-use security::acl::{AclFilter, Permission};
+use security::acl::{Acl, AclFilter, Permission};
 use security::quota::QuotaKind;
 use security::scram::ScramMechanism;
 
 /// The SCRAM credentials and quotas of all users at one moment. ACLs can be many, and are read for each user.
 pub struct Catalog {
-    credentials: Result<BTreeMap<String, ScramCredentials>, ClientError>,
+    credentials: Result<BTreeMap<String, StoredCredentials>, ClientError>,
     quotas: Result<BTreeMap<QuotaEntity, BTreeMap<String, f64>>, ClientError>,
 }
 
@@ -30,13 +31,13 @@ impl Catalog {
     /// # Errors
     /// A request failed.
     pub async fn read<E: Env>(client: &Client<E>) -> Result<Self, ClientError> {
-        let credentials = client.describe_scram_credentials().await?;
+        let credentials = client.describe_stored_credentials().await?;
         Ok(Self { credentials: Ok(credentials), quotas: Ok(client.describe_client_quotas().await?) })
     }
 
     /// Reads what the cluster offers. A refused request fails only the accounts that need it.
     pub async fn read_available<E: Env>(client: &Client<E>) -> Self {
-        let credentials = client.describe_scram_credentials().await;
+        let credentials = client.describe_stored_credentials().await;
         Self { credentials, quotas: client.describe_client_quotas().await }
     }
 
@@ -64,7 +65,14 @@ impl Catalog {
         let mut account = Account::default();
 
         match &self.credentials {
-            Ok(all) => account.credentials = all.get(name).cloned().unwrap_or_default(),
+            Ok(all) => {
+                for (mechanism, (iterations, standing)) in all.get(name).into_iter().flatten() {
+                    account.credentials.insert(*mechanism, *iterations);
+                    account
+                        .suspended_credentials
+                        .extend((*standing == Standing::Suspended).then_some(*mechanism));
+                }
+            }
             Err(error) => leave_out(UserPart::Credentials, error)?,
         }
 
@@ -77,13 +85,44 @@ impl Catalog {
             Err(error) => leave_out(UserPart::Quotas, error)?,
         }
 
-        match client.describe_acls(&acls_of(name)).await {
-            Ok(acls) => account.acls = Some(acls),
+        match client.describe_stored_acls(&acls_of(name)).await {
+            Ok(acls) => {
+                account.suspended_acls = suspended(&acls).cloned().collect();
+                account.acls = Some(acls.into_keys().collect());
+            }
             Err(error) if lacks_authorizer(&error) => {}
             Err(error) => leave_out(UserPart::Acls, &error)?,
         }
         Ok(account)
     }
+}
+
+/// All passwords and ACLs of a cluster.
+///
+/// # Errors
+/// A request failed.
+pub async fn stored_access<E: Env>(client: &Client<E>) -> Result<StoredAccess, ClientError> {
+    let mut stored = StoredAccess::default();
+    for (user, credentials) in client.describe_stored_credentials().await? {
+        if credentials.values().any(|(_, standing)| *standing == Standing::Suspended) {
+            stored.suspended.insert(user.clone());
+        }
+        stored.with_password.insert(user);
+    }
+
+    match client.describe_stored_acls(&AclFilter::default()).await {
+        Ok(acls) => {
+            stored.suspended.extend(suspended(&acls).filter_map(user_of).map(str::to_owned));
+            stored.acls = Some(acls.into_keys().collect());
+        }
+        Err(error) if lacks_authorizer(&error) => {}
+        Err(error) => return Err(error),
+    }
+    Ok(stored)
+}
+
+fn suspended(acls: &BTreeMap<Acl, Standing>) -> impl Iterator<Item = &Acl> {
+    acls.iter().filter(|(_, standing)| **standing == Standing::Suspended).map(|(acl, _)| acl)
 }
 
 /// Whether an ACL request failed because a node has no authorizer.

@@ -93,6 +93,7 @@ pub fn summarize(cluster: &Value, objects: &Objects) -> Value {
         "schemaRegistry": registry,
         "backup": status["backup"],
         "restore": status["restore"],
+        "unmanaged": status["unmanaged"],
         "conditions": conditions,
         "plan": status["plan"],
         "balancing": status["balancing"],

@@ -279,4 +279,47 @@ mod tests {
             assert!(crd.to_string().len() < 256 << 10, "{} is too large", file.display());
         }
     }
+
+    /// Argo CD predicts a server-side apply without defaults, and replaces an atomic list or map as a whole. A default
+    /// inside one would keep the resource out of sync forever.
+    #[test]
+    fn no_default_is_inside_a_value_that_an_apply_replaces_as_a_whole() {
+        let mut defaults = Vec::new();
+        for crd in crds() {
+            let spec = &crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"];
+            let kind = crd["spec"]["names"]["kind"].as_str().unwrap();
+            collect_defaults(spec, format!("{kind}.spec"), Merge::ByField, &mut defaults);
+        }
+
+        let merged = ("KafkaCluster.spec.listeners[].tls".to_owned(), Merge::ByField);
+        assert!(defaults.contains(&merged), "the search missed a default inside a list: {defaults:?}");
+        defaults.retain(|(_, merge)| *merge == Merge::Atomic);
+        assert!(defaults.is_empty(), "give the list merge keys, or leave the default to serde: {defaults:?}");
+    }
+
+    /// How a server-side apply treats a field.
+    #[derive(Clone, Copy, Debug, PartialEq)]
+    enum Merge {
+        ByField,
+        /// The field is part of a value that is replaced as a whole.
+        Atomic,
+    }
+
+    fn collect_defaults(schema: &Value, path: String, merge: Merge, defaults: &mut Vec<(String, Merge)>) {
+        let is_atomic_list = schema["type"] == "array" && schema["x-kubernetes-list-type"] != "map";
+        let is_atomic_map = schema["x-kubernetes-map-type"] == "atomic";
+        let inner = if is_atomic_list || is_atomic_map { Merge::Atomic } else { merge };
+
+        for (name, field) in schema["properties"].as_object().into_iter().flatten() {
+            collect_defaults(field, format!("{path}.{name}"), inner, defaults);
+        }
+        for keyword in ["items", "additionalProperties"] {
+            if let Some(entry) = schema.get(keyword) {
+                collect_defaults(entry, format!("{path}[]"), inner, defaults);
+            }
+        }
+        if schema.get("default").is_some() {
+            defaults.push((path, merge));
+        }
+    }
 }

@@ -34,7 +34,9 @@ pub(crate) use kerberos::NOT_A_SERVICE_NAME;
 pub use kerberos::{DEFAULT_SERVICE_NAME, DelegationTokens, KeytabSource};
 pub use listener::*;
 pub use log_level::LogLevel;
-pub use remote_storage::{BucketCredentials, BucketCredentialsType, BucketProxy, RemoteStorage};
+pub use remote_storage::{
+    BucketCredentials, BucketCredentialsType, BucketProxy, RemoteStorage, SecretBackupKey,
+};
 pub use restore::Restore;
 pub use schema_registry::{RegistryIngress, RegistryService, SchemaRegistry, ServiceType};
 pub(crate) use security_rules::check_grants;

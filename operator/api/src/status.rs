@@ -1,6 +1,7 @@
 //! The status of clusters and topics, shaped so that generic tools (kstatus, `kubectl wait`) can read their health.
 
 mod recovery;
+mod unmanaged;
 
 use std::collections::BTreeMap;
 
@@ -10,8 +11,10 @@ use serde::{Deserialize, Serialize};
 use crate::{BalancingHistory, BalancingStatus, BrokerLoadStatus, MoveReasonStatus};
 
 pub use recovery::{
-    BackupStatus, BucketWait, PointRequestState, PointRequestStatus, RestoreStatus, TopicRestoreStatus,
+    BackupStatus, BucketWait, PointRequestState, PointRequestStatus, RestoreStatus, SecretRestorePhase,
+    SecretRestoreStatus, TopicRestoreStatus,
 };
+pub use unmanaged::{NamedCount, UnmanagedStatus};
 
 /// A standard Kubernetes status condition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -92,6 +95,12 @@ pub struct KafkaClusterStatus {
     /// The restore that created the cluster. The condition `Restored` names its problem.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<RestoreStatus>,
+    /// With `remoteStorage.secretBackupKey`: whether this resource has got the secrets of an earlier one from the bucket.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret_restore: Option<SecretRestoreStatus>,
+    /// What Kafka has, and no resource declares. That is information, and affects no condition.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unmanaged: Option<UnmanagedStatus>,
     /// Pending changes to the running cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<PlanStatus>,
@@ -117,7 +126,7 @@ pub struct KafkaClusterStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pvc"]))]
     pub failed_volumes: Vec<FailedVolume>,
-    /// With `storage.autoReplace`: the local volumes whose Kubernetes Nodes were deleted.
+    /// With `storage.autoReplace`: the local volumes that are empty, or whose Kubernetes Nodes were deleted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pvc"]))]
     pub lost_volumes: Vec<LostVolume>,
@@ -169,7 +178,7 @@ pub struct FailedVolume {
     pub message: String,
 }
 
-/// A local volume whose Kubernetes Node was deleted.
+/// A local volume that is empty, or whose Kubernetes Node was deleted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LostVolume {
     /// Name of the PersistentVolumeClaim.
@@ -178,7 +187,7 @@ pub struct LostVolume {
     pub pod: String,
     /// The Kubernetes node, as the PersistentVolume's node affinity names it.
     pub machine: String,
-    /// When the operator first found the Node missing, in RFC 3339.
+    /// When the operator first found the Node missing or the volume empty, in RFC 3339.
     pub since: String,
 }
 
@@ -442,11 +451,18 @@ pub struct KafkaTopicStatus {
     /// cluster has brought back. The topic grows meanwhile.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retention_hold: Option<Box<RetentionHoldStatus>>,
-    /// The config keys that keep their restored or moved values, or those that a topic with state needs, until
-    /// `spec.config` sets them.
+    /// The config keys that keep their values until `spec.config` sets them: those from a restore, a mirror link or a
+    /// move, and those that a topic with state needs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub inherited_config: Vec<String>,
+    /// The topic's state when `inheritedConfig` last got keys from a mirror link: `Copying`, `Unlinked`, or `Switched-`
+    /// and the number of the promotion or failover.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inherited_from_link: Option<String>,
+    /// The deleted topic that had this name before, for as long as the backup may have it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous_topic: Option<Box<PreviousTopicStatus>>,
     /// The recovery point for which the deletion of the topic waits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup_before_deletion: Option<Box<PointRequestStatus>>,
@@ -457,6 +473,20 @@ pub struct KafkaTopicStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub reverted_at: Vec<String>,
+}
+
+/// A deleted topic in the backup.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct PreviousTopicStatus {
+    /// Its topic ID, for `spec.restore.topicId`.
+    pub topic_id: String,
+    /// The newest recovery point that has it. Absent if the backup could not be checked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub point: Option<String>,
+    /// When the backup was last checked, in RFC 3339 format. That is repeated every hour.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checked_at: Option<String>,
 }
 
 /// The suspension of a restored topic's retention.

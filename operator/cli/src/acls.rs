@@ -257,8 +257,15 @@ async fn list(env: Machine, args: List) -> Result<(), CommandError> {
         resources.is_empty() || resources.iter().any(|resource| filter(resource).matches(acl))
     };
 
-    let acls = args.connect.client(env)?.describe_acls(&filter).await?;
-    let rows = acls.into_iter().filter(applies).map(|acl| row(&acl));
+    let acls = args.connect.client(env)?.describe_stored_acls(&filter).await?;
+    let rows = acls.iter().filter(|(acl, _)| applies(acl)).map(|(acl, standing)| {
+        let mut row = row(acl);
+        if *standing == client::Standing::Suspended {
+            row.cells[1] += "(suspended)";
+            row.json["suspended"] = true.into();
+        }
+        row
+    });
     let columns = &["PRINCIPAL", "PERMISSION", "OPERATION", "RESOURCE", "PATTERN", "NAME", "HOST"];
     output::print(&View { kind: "Acl", columns, wide_columns: &[], rows: rows.collect() }, args.output)
 }

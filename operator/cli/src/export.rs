@@ -3,12 +3,15 @@
 //! It only reads, and only with Kafka's own APIs. Applying the output changes nothing in that cluster: what a resource
 //! cannot describe exactly is not declared at all, and is named instead.
 
+mod declared;
 mod groups;
 pub mod manifest;
 #[cfg(test)]
 mod tests;
 pub mod topics;
 mod users;
+
+use std::path::PathBuf;
 
 use admin::terminal::printable;
 use clap::{Args, ValueEnum};
@@ -18,6 +21,7 @@ use env::machine::Machine;
 use crate::connect::Connect;
 use crate::failure::{self, CommandError, CommandResult, note};
 use crate::output::{self, counted};
+use declared::Declared;
 use manifest::{Manifest, ManifestFormat, resource_names};
 
 /// Print the topics, ACLs, quotas and group configs of any Kafka as resources. Applying them changes nothing.
@@ -29,7 +33,8 @@ use manifest::{Manifest, ManifestFormat, resource_names};
 
 Examples:
   ottla export --cluster legacy --command-config admin.properties > kafka.yaml
-  ottla export --cluster legacy --only users --exclude-user broker")]
+  ottla export --cluster legacy --only users --exclude-user broker
+  kubectl get kafkatopics,kafkausers,kafkagroups -A -o yaml | ottla export --cluster main --not-in -")]
 pub struct Export {
     #[command(flatten)]
     connect: Connect,
@@ -48,6 +53,9 @@ pub struct Export {
     /// A user to leave out, such as that of the brokers or of the operator; may be repeated
     #[arg(long, value_name = "NAME")]
     exclude_user: Vec<String>,
+    /// Leave out what these manifests declare for the cluster: a file, a directory, or - for standard input; may be repeated
+    #[arg(long, value_name = "FILE")]
+    not_in: Vec<PathBuf>,
     /// Exit with 3 also if the cluster has something that no resource can express
     #[arg(long)]
     strict: bool,
@@ -79,6 +87,7 @@ pub async fn run(env: Machine, args: Export) -> CommandResult {
         let message = "--cluster is the name of a resource: use lower-case letters, digits, '-' and '.'";
         return Err(CommandError::usage(message, "ottla export --help"));
     }
+    let declared = Declared::read(&args.not_in, &args.cluster)?;
     let client = args.connect.client(env)?;
     client.refresh().await?;
 
@@ -87,9 +96,15 @@ pub async fn run(env: Machine, args: Export) -> CommandResult {
     let mut counts = Vec::new();
     for part in Part::value_variants().iter().filter(|part| args.only.contains(part)) {
         let (noun, manifests) = match part {
-            Part::Topics => ("topic", topics::read(&client, &mut omissions).await?),
-            Part::Users => ("user", users::read(&client, &args.exclude_user, &mut omissions).await),
-            Part::Groups => ("group", groups::read(&client, &mut omissions).await),
+            Part::Topics => ("topic", topics::read(&client, &declared.topics, &mut omissions).await?),
+            Part::Users => {
+                ("user", users::read(&client, &args.exclude_user, &declared.users, &mut omissions).await)
+            }
+            Part::Groups => {
+                let mut groups = groups::read(&client, &mut omissions).await;
+                groups.retain(|group| !declared.groups.contains(&group.kafka_name));
+                ("group", groups)
+            }
         };
         for (manifest, name) in manifests.iter().zip(resource_names(&manifests, noun)) {
             documents += &manifest.print(&name, &args.cluster, args.format);

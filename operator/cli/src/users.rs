@@ -125,11 +125,8 @@ pub async fn run(env: Machine, command: Users) -> CommandResult {
             }
         }
         Users::List(List { connect, output }) => {
-            let rows = connect.client(env)?.describe_scram_credentials().await?.into_iter().map(|(name, credentials)| {
-                let each = credentials.iter().map(|(mechanism, iterations)| json!({"mechanism": mechanism.name(), "iterations": iterations}));
-                let json = json!({"name": name, "credentials": each.collect::<Vec<_>>()});
-                Row { cells: vec![name.clone(), join(credentials.keys()), join(credentials.values())], name, json }
-            });
+            let users = connect.client(env)?.describe_stored_credentials().await?;
+            let rows = users.into_iter().map(|(name, credentials)| row(name, &credentials));
             output::print(
                 &View {
                     kind: "User",
@@ -142,6 +139,25 @@ pub async fn run(env: Machine, command: Users) -> CommandResult {
         }
     }
     Ok(0)
+}
+
+fn row(name: String, credentials: &client::StoredCredentials) -> Row {
+    let mut mechanisms = Vec::new();
+    let mut described = Vec::new();
+    for (mechanism, (iterations, standing)) in credentials {
+        let mut text = mechanism.to_string();
+        let mut json = json!({"mechanism": mechanism.name(), "iterations": iterations});
+        if *standing == client::Standing::Suspended {
+            text += "(suspended)";
+            json["suspended"] = true.into();
+        }
+        mechanisms.push(text);
+        described.push(json);
+    }
+
+    let iterations = join(credentials.values().map(|(iterations, _)| iterations));
+    let json = json!({"name": name, "credentials": described});
+    Row { cells: vec![name.clone(), join(mechanisms), iterations], name, json }
 }
 
 async fn alter(client: &Client<Machine>, user: &str, change: ScramChange) -> Result<(), client::ClientError> {

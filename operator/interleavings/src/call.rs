@@ -46,7 +46,8 @@ pub const PDB: Kind = kind("policy/v1", "PodDisruptionBudget", "poddisruptionbud
 pub const LEASE: Kind = kind("coordination.k8s.io/v1", "Lease", "leases");
 pub const SERVICE_ACCOUNT: Kind = kind("v1", "ServiceAccount", "serviceaccounts");
 const POLICY: Kind = kind("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies");
-pub const KINDS: [Kind; 19] = [
+const CONFIG_MAP: Kind = kind("v1", "ConfigMap", "configmaps");
+pub const KINDS: [Kind; 20] = [
     CLUSTER,
     EXTERNAL_CLUSTER,
     TOPIC,
@@ -66,6 +67,7 @@ pub const KINDS: [Kind; 19] = [
     LEASE,
     SERVICE_ACCOUNT,
     POLICY,
+    CONFIG_MAP,
 ];
 
 const APPLY: &str = "application/apply-patch+yaml";

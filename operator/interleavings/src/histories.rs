@@ -68,8 +68,8 @@ pub struct Arguments {
     #[arg(long, value_name = "NUMBERS", value_delimiter = ',', num_args = 0..)]
     #[arg(value_parser = RangedU64ValueParser::<usize>::new().range(..DRAWN_COUNT as u64))]
     steps: Option<Vec<usize>>,
-    /// Let this open finding fail the run too, so that its history is shrunk and printed.
-    #[arg(long, value_name = "CAUSE", value_parser = cause_names())]
+    /// Let this open finding fail the run too, so that its history is shrunk and printed. A fixed one always does.
+    #[arg(long, value_name = "CAUSE", value_parser = example_names())]
     fail_on: Option<String>,
     /// Instead of seeds, run and print the examples of these findings, or of all. Fails if an open one has lost its
     /// finding, or a fixed one has a finding.
@@ -132,12 +132,8 @@ pub fn main(arguments: &Arguments) -> ExitCode {
     if failed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
-fn cause_names() -> Vec<&'static str> {
-    OPEN.iter().map(|cause| cause.name).collect()
-}
-
 fn example_names() -> Vec<&'static str> {
-    cause_names().into_iter().chain(FIXED.iter().map(|(name, _)| *name)).collect()
+    OPEN.iter().map(|cause| cause.name).chain(FIXED.iter().map(|(name, _)| *name)).collect()
 }
 
 impl Arguments {

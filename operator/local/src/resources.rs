@@ -401,6 +401,10 @@ impl Resources {
             ),
             ("schemaRegistry.template", registry.is_some_and(|registry| registry.template.is_some())),
             ("image", spec.image.is_some()),
+            (
+                "remoteStorage.secretBackupKey",
+                spec.remote_storage.as_ref().is_some_and(|it| it.secret_backup_key.is_some()),
+            ),
             ("networkPolicy", spec.network_policy.is_some()),
             ("inheritedMetadata", spec.inherited_metadata.is_some()),
             ("podDisruptionBudget", spec.pod_disruption_budget.is_some()),

@@ -18,6 +18,7 @@ use plan::balance::{self, Moves, PlacedPartition};
 use plan::links::KafkaMirrorLink;
 use plan::managed::Grants;
 use plan::state_topics::{StateTopics, configs_of_former_owner, kept_configs};
+use plan::topics::inherited::{self, InheritedConfigs, Recorded};
 use plan::topics::{self, Change, CopyOf, refused_by_kafka};
 
 use crate::UpError;
@@ -53,23 +54,42 @@ pub(crate) async fn reconcile(
     let mut existing = observe(client, desired).await?;
     let desired = &protected(resources, &existing, &state.connect_topics, links, grants)?;
 
-    // The plan does not see inherited configs, and so does not reset them.
-    for (name, inherited) in &state.inherited_configs {
-        if let Some(topic) = existing.get_mut(name) {
-            topic.configs.retain(|key, _| !inherited.keys.contains(key));
-        }
-    }
-
     let traces = mirroring::Traces::read(client, &existing.keys().map(String::as_str).collect()).await?;
-    let copies = traces.copies(client, links, grants).await;
+    let mut copies = traces.copies(client, links, grants).await;
+    let adopted = existing.keys().filter(|name| !recorded.contains(*name));
+    traces.add_unlinked(client, adopted.map(String::as_str).collect(), &mut copies).await;
     if let Some((name, error)) = copies.unknown.first_key_value() {
         let message = format!("cannot find out whether topic {name} is the copy of a mirror link: {error}");
         return Err(UpError::other(message, "ottla up --verbose"));
     }
-    let all = client.metadata();
+    let all = client.all_topics().await?;
+
+    let entries = inherited::parse(&client.describe_resource_owners(inherited::PREFIX).await?);
+    let mut entry_changes = Vec::new();
+    for (name, live) in &mut existing {
+        let Some(topic_id) = all.topics.get(name).map(|topic| topic.id.to_string()) else { continue };
+        let spec = &resources.topics[name].desired;
+        let mut configs = earlier_inherited_configs(name, &topic_id, &entries, state);
+        let has_inherited = configs.is_some();
+
+        let configs = configs.get_or_insert_default();
+        configs.follow_link(spec, live, copies.found.get(name), copies.ended.get(name).map(String::as_str));
+        configs.keys.retain(|key| !spec.configs.contains_key(key));
+        if has_inherited || configs.link_state.is_some() {
+            entry_changes.extend(configs.change(&topic_id, &entries));
+        }
+
+        // The plan does not see inherited configs, and so does not reset them.
+        live.configs
+            .retain(|key, _| !configs.keys.contains(key) || desired[name].desired.configs.contains_key(key));
+        describe_inherited(name, configs).into_iter().for_each(&mut note);
+    }
+
     let orphaned = orphaned(desired, recorded, |name| all.topics.contains_key(name));
     let plan = plan(desired, &existing, &copies.found, recorded, all.brokers.len()).map_err(UpError::File)?;
     apply(client, desired, &plan).await?;
+    // After the changes, so that a key stays inherited if Kafka refuses the value that the manifest has for it.
+    client.alter_resource_owners(&entry_changes).await?;
     plan.notes.into_iter().for_each(&mut note);
     for name in &orphaned {
         note(format!(
@@ -79,6 +99,30 @@ pub(crate) async fn reconcile(
     wait_for_leaders(client, desired.keys().cloned().collect()).await?;
     warnings(client, desired, grants.broker_count).await?.into_iter().for_each(note);
     Ok(desired.keys().cloned().chain(orphaned).collect())
+}
+
+/// What a topic had inherited before this start. The data directory knows of a restore first, and is all that 0.4.0 wrote.
+fn earlier_inherited_configs(
+    name: &str,
+    topic_id: &str,
+    entries: &Recorded,
+    state: &State,
+) -> Option<InheritedConfigs> {
+    let restored = state.inherited_configs.get(name);
+    let restored =
+        restored.map(|restored| InheritedConfigs { keys: restored.keys.clone(), link_state: None });
+    entries.get(topic_id).cloned().or(restored)
+}
+
+/// The note on a topic that keeps inherited configs.
+fn describe_inherited(name: &str, configs: &InheritedConfigs) -> Option<String> {
+    if configs.keys.is_empty() {
+        return None;
+    }
+
+    let origin = if configs.link_state.is_some() { "configs from a mirror link" } else { "restored configs" };
+    let keys = Vec::from_iter(configs.keys.clone()).join(", ");
+    Some(format!("topic {name}: keeps these {origin} until the file sets them: {keys}"))
 }
 
 /// The storage topics of the manifest's `KafkaConnect`s.

@@ -1,4 +1,4 @@
-//! Finds out which topics of a cluster are copies of mirror links.
+//! Finds out which topics of a cluster are copies of mirror links, and which were.
 //!
 //! In mode `OffsetPreserving` the mirror mark says so. In mode `MirrorMaker2` two things must agree: the link's record
 //! of origins, which outlives the link, and its spec, whose filters can also match topics that it has never copied.
@@ -13,7 +13,7 @@ use env::Env;
 use model::{PartitionIndex, TopicPartition};
 use plan::links::KafkaMirrorLink;
 use plan::managed::Grants;
-use plan::topics::CopyOf;
+use plan::topics::{CopyOf, inherited};
 use regex::RegexSet;
 
 /// How long the origins of one link may take. They must not hold back the topics that it does not select.
@@ -26,6 +26,8 @@ pub struct Traces {
     topic_ids: BTreeMap<String, String>,
     /// The link of each read-only copy.
     marked: BTreeMap<String, String>,
+    /// The link state of each topic that was promoted or has failed over.
+    switched: BTreeMap<String, String>,
     /// The links that have a topic of origins.
     with_origins: BTreeSet<String>,
 }
@@ -35,7 +37,9 @@ pub struct Traces {
 pub struct Copies {
     /// By their names.
     pub found: BTreeMap<String, CopyOf>,
-    /// The topics that a link selects whose origins could not be read, each with the error message.
+    /// The former copies, each with its link state for [`plan::topics::inherited`].
+    pub ended: BTreeMap<String, String>,
+    /// The topics that may be a link's whose origins could not be read, each with the error message.
     pub unknown: BTreeMap<String, String>,
 }
 
@@ -52,13 +56,20 @@ impl Traces {
             Err(error) if error.is_denied() => Vec::new(),
             marks => marks?,
         };
-        let marks = marks.into_iter().filter(|topic| names.contains(topic.name.as_str()));
+        let marks = Vec::from_iter(marks.into_iter().filter(|topic| names.contains(topic.name.as_str())));
+        let switched = marks
+            .iter()
+            .filter_map(|topic| Some((topic.name.clone(), switched_state(&topic.mark.info)?)))
+            .collect();
+
         let metadata = client.all_topics().await?;
         let topics = names.iter().filter_map(|name| metadata.topics.get(*name));
         let origins = metadata.topics.keys().filter_map(|name| name.strip_prefix(ORIGINS_PREFIX));
         Ok(Self {
             topic_ids: topics.map(|topic| (topic.name.clone(), topic.id.to_string())).collect(),
+            switched,
             marked: marks
+                .into_iter()
                 .filter_map(|topic| Some((topic.name, copying_link(&topic.mark.link)?.to_owned())))
                 .collect(),
             with_origins: origins.map(str::to_owned).collect(),
@@ -77,7 +88,7 @@ impl Traces {
         links: &[&KafkaMirrorLink],
         grants: &Grants,
     ) -> Copies {
-        let mut copies = Copies::default();
+        let mut copies = Copies { ended: self.switched.clone(), ..Copies::default() };
         for link in links.iter().filter(|link| self.with_origins.contains(&link.id())) {
             let selected = selected(link, grants, self.topic_ids.keys());
             if selected.is_empty() {
@@ -85,24 +96,12 @@ impl Traces {
             }
 
             let id = link.id();
-            let read = env::timeout(client.env(), READ_TIME_MAX, recorded_ids(client, &id, &selected)).await;
-            let read = read.map_or(Err("no response in time".to_owned()), |read| {
-                read.map_err(|error| error.to_string())
-            });
-
-            match read {
-                Ok(recorded) => {
-                    let names =
-                        recorded.into_iter().filter(|(name, id)| self.topic_ids.get(name) == Some(id));
+            match self.copied_by(client, &id, &selected).await {
+                Ok(names) => {
                     let copy = CopyOf { link: id, is_read_only: false, link_configs: Some(set_keys(link)) };
-                    copies.found.extend(names.map(|(name, _)| (name, copy.clone())));
+                    copies.found.extend(names.into_iter().map(|name| (name, copy.clone())));
                 }
-                Err(error) => {
-                    let message = format!("failed to read {}: {error}", origins_topic(&id));
-                    copies
-                        .unknown
-                        .extend(selected.into_iter().map(|name| (name.to_owned(), message.clone())));
-                }
+                Err(unknown) => copies.unknown.extend(unknown),
             }
         }
 
@@ -115,6 +114,54 @@ impl Traces {
         copies.unknown.retain(|name, _| !copies.found.contains_key(name));
         copies
     }
+
+    /// Adds those of `names` that a link in mode `MirrorMaker2` has copied, and no longer does. That reads the origins of
+    /// every link, so it is meant for topics that are being adopted.
+    pub async fn add_unlinked<E: Env>(
+        &self,
+        client: &Client<E>,
+        mut names: BTreeSet<&str>,
+        copies: &mut Copies,
+    ) {
+        names.retain(|name| !copies.found.contains_key(*name) && !copies.ended.contains_key(*name));
+        if names.is_empty() {
+            return;
+        }
+
+        for link in &self.with_origins {
+            match self.copied_by(client, link, &names).await {
+                Ok(copied) => {
+                    copies
+                        .ended
+                        .extend(copied.into_iter().map(|name| (name, inherited::UNLINKED.to_owned())));
+                }
+                Err(unknown) => copies.unknown.extend(unknown),
+            }
+        }
+    }
+
+    /// Those of `names` that the origins of a link record as its copies.
+    ///
+    /// # Errors
+    /// The origins cannot be read. Each name comes with the error message.
+    async fn copied_by<E: Env>(
+        &self,
+        client: &Client<E>,
+        link: &str,
+        names: &BTreeSet<&str>,
+    ) -> Result<Vec<String>, BTreeMap<String, String>> {
+        let error = match env::timeout(client.env(), READ_TIME_MAX, recorded_ids(client, link, names)).await {
+            Some(Ok(mut recorded)) => {
+                recorded.retain(|name, id| self.topic_ids.get(name) == Some(id));
+                return Ok(recorded.into_keys().collect());
+            }
+            Some(Err(error)) => error.to_string(),
+            None => "no response in time".to_owned(),
+        };
+
+        let message = format!("failed to read {}: {error}", origins_topic(link));
+        Err(names.iter().map(|name| ((*name).to_owned(), message.clone())).collect())
+    }
 }
 
 fn set_keys(link: &KafkaMirrorLink) -> BTreeSet<String> {
@@ -125,6 +172,13 @@ fn set_keys(link: &KafkaMirrorLink) -> BTreeSet<String> {
 fn copying_link(mark: &str) -> Option<&str> {
     let (link, state) = mark.split_once('/').unwrap_or((mark, ""));
     (!link.is_empty() && state != "fence").then_some(link)
+}
+
+/// The link state of a topic with this info in its mark, if it was promoted or has failed over.
+fn switched_state(info: &str) -> Option<String> {
+    let info: serde_json::Value = serde_json::from_str(info).ok()?;
+    let has_switched = info["stage"] == "Promoted" || info["stage"] == "FailedOver";
+    has_switched.then(|| inherited::switched(info["generation"].as_u64().unwrap_or_default()))
 }
 
 /// Those of the target's topics that have the name of a copy of this link in mode `MirrorMaker2`.
@@ -200,6 +254,16 @@ mod tests {
     fn a_fenced_source_and_a_switched_topic_are_no_copies() {
         let marks = ["a.dr", "a.dr/stopping", "a.dr/fence", ""];
         assert_eq!(marks.map(copying_link), [Some("a.dr"), Some("a.dr"), None, None]);
+    }
+
+    #[test]
+    fn only_a_promotion_or_a_failover_is_a_switch() {
+        let state = |stage| switched_state(&json!({"stage": stage, "generation": 2}).to_string());
+        assert_eq!(
+            ["Promoted", "FailedOver"].map(state),
+            [Some("Switched-2".to_owned()), Some("Switched-2".to_owned())]
+        );
+        assert_eq!(["Mirroring", "Adopting", "Fenced"].map(state), [None, None, None]);
     }
 
     #[test]

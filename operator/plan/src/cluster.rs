@@ -24,7 +24,9 @@ use live::ownership::owned;
 pub use build::Held;
 pub use build::configuration::ConfigChange;
 pub use build::exposure::{SLICE_MANAGER, may_have_routes, nodes_with_addresses, route_ids};
-pub use build::listeners::{CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling};
+pub use build::listeners::{
+    CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling, restored_cas, saved_cas,
+};
 pub use build::restart_reasons::RestartReason;
 pub use build::restarts::{Restart, may_restart};
 pub use build::stateful_set::{scales_down, stopped_sets};
@@ -34,6 +36,7 @@ pub use compare::node_ports::node_port_conflict;
 pub use compare::racks::nodes_of_rackless_pods;
 pub use compare::revisions::{revised_pods, rolled_out_sets};
 pub use decide::features::{FeatureChange, strandable_group_types};
+pub use decide::free_machines::awaited_machine;
 pub use decide::replacements::{Replacement, replacements};
 pub use facts::{Facts, Inputs};
 pub use live::certificates::{Certificates, Issued, Step};
@@ -46,7 +49,7 @@ pub use live::health::{
 };
 pub use live::identity::{Identity, nodes_with_new_volumes};
 pub use live::listeners::{Exposure, ROUTE_VERSIONS};
-pub use live::lost_volumes::{Machine, unschedulable_volumes};
+pub use live::lost_volumes::{Machine, empty_volumes, unschedulable_volumes};
 pub use live::new_volumes::{awaited_expansion, needs_replica_bytes};
 pub use live::ownership::{Owner, is_disposable, owner};
 pub use live::pods::{
@@ -58,6 +61,7 @@ pub use live::pools::is_reassigning;
 pub use live::registry::{REGISTRY, registry_ids};
 pub use live::restart_request::{CANCEL_RESTART, cancelled_restart};
 pub use live::restore::is_restoring;
+pub use live::secret_backup::{awaits_secrets, secret_backup};
 pub use live::service_accounts::{SIGNING_KEYS_CURRENT, ServiceAccountFacts};
 pub use live::stale::is_stale;
 pub use live::volume_attributes::dropped_attributes_class;

@@ -12,6 +12,9 @@ pub enum Health {
     Ready,
     /// It will match its spec without intervention.
     Reconciling,
+    /// Its cluster is stopped on request, so there is nothing to wait for. It is `Ready`, as that cluster is, because Flux
+    /// waits for every resource that is not. Its spec may not be applied yet.
+    Suspended,
     /// It needs human intervention.
     Stalled,
 }
@@ -27,13 +30,13 @@ pub fn conditions(
     now: &str,
 ) -> Vec<Condition> {
     let progress = match health {
-        Health::Ready => None,
+        Health::Ready | Health::Suspended => None,
         Health::Reconciling => Some("Reconciling"),
         Health::Stalled => Some("Stalled"),
     };
     let condition =
         |kind: &str, status: bool| condition(previous, kind, status, reason, message, generation, now);
-    std::iter::once(condition("Ready", health == Health::Ready))
+    std::iter::once(condition("Ready", progress.is_none()))
         .chain(progress.map(|kind| condition(kind, true)))
         .collect()
 }

@@ -1,7 +1,7 @@
 //! What the operator decides: facts in, Kubernetes objects, changes and statuses out.
 //!
 //! Invariant: calls neither Kubernetes nor Kafka, reads no clock; the same facts always give the same plan. Only
-//! [`pki`] draws random numbers, for keys that then become facts.
+//! [`pki`] and [`secret_backup`] draw random numbers, for keys and nonces that then become facts.
 
 pub mod attribution;
 pub mod balance;
@@ -23,12 +23,14 @@ mod reason;
 pub mod recovery;
 pub mod schemas;
 pub mod secret_access;
+pub mod secret_backup;
 pub mod security_names;
 pub mod service_accounts;
 pub mod state_topics;
 pub mod takeover;
 pub mod throttle;
 pub mod topics;
+pub mod unmanaged;
 pub mod users;
 pub mod workload;
 

@@ -16,7 +16,7 @@ mod worker_pod;
 mod workers;
 
 use api::Condition;
-use api::kafka_mirror_link::{KafkaMirrorLinkSpec, KafkaMirrorLinkStatus, MirrorMode, Side};
+use api::kafka_mirror_link::{KafkaMirrorLinkSpec, KafkaMirrorLinkStatus, LinkState, MirrorMode, Side};
 use api::mirror_worker::{Endpoint, MirrorMaker2Names, WorkerConfig};
 
 use crate::Reason;
@@ -126,6 +126,20 @@ impl KafkaMirrorLink {
             self.cluster_name(side)
         );
         Verdict::reconciling(Reason::ClusterNotFound, message)
+    }
+
+    /// The verdict if the link is stopped with its clusters. A link whose source still runs is not, because its copies fall
+    /// behind. Nor is one that is to switch, because `Ready` would hide that it has not.
+    pub fn stopped_with_clusters(&self, is_stopped: impl Fn(Side) -> bool) -> Option<Verdict> {
+        let settings = &self.spec.settings;
+        let is_switching = settings.wants(LinkState::Promoted) || settings.wants(LinkState::FailedOver);
+        let has_running_source = self.cluster_of(Side::Source).is_some() && !is_stopped(Side::Source);
+        if is_switching || has_running_source || !is_stopped(Side::Target) {
+            return None;
+        }
+
+        let (_, target) = self.cluster_of(Side::Target)?;
+        Some(self.stopped_with(target))
     }
 
     /// The verdict on a request of the operator that the target failed, or does not support.

@@ -268,7 +268,15 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
 
     /// Whether the status says that the current spec is applied.
     pub fn is_ready(&self) -> bool {
-        self.status.observed_generation() == self.generation && self.has_condition("Ready")
+        self.status.observed_generation() == self.generation
+            && self.has_condition("Ready")
+            && !self.is_suspended()
+    }
+
+    /// Whether the status is `Ready` only because the cluster is stopped.
+    pub fn is_suspended(&self) -> bool {
+        let is_stopped = |one: &Condition| one.reason == Reason::ClusterStopped.as_str();
+        self.has_condition("Ready") && self.status.conditions().iter().any(is_stopped)
     }
 
     /// The kind of the cluster that its status is about, for messages.
@@ -295,12 +303,21 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
 
     /// The verdict on a resource whose cluster is stopped.
     pub(crate) fn stopped(&self) -> Verdict {
-        let action = if self.is_deleting { "delete" } else { "use" };
-        let message = format!(
-            "KafkaCluster '{}' is stopped: set its spec.state to Running to {action} this resource",
-            self.spec.cluster()
-        );
-        Verdict::reconciling(Reason::ClusterStopped, message)
+        self.stopped_with(self.spec.cluster())
+    }
+
+    /// The verdict on a resource that depends on the stopped `KafkaCluster` with this name.
+    pub fn stopped_with(&self, cluster: &str) -> Verdict {
+        let stopped = format!("KafkaCluster '{cluster}' is stopped: set its spec.state to Running");
+        if self.is_deleting {
+            return Verdict::reconciling(
+                Reason::ClusterStopped,
+                format!("{stopped} to delete this resource"),
+            );
+        }
+
+        let message = format!("{stopped} to use this resource, and to apply any change of it");
+        Verdict { health: Health::Suspended, reason: Reason::ClusterStopped, message }
     }
 
     /// The approach for a resource that depends only on the availability of its cluster.

@@ -50,7 +50,7 @@ reasons! {
         ClusterNotFound,
         /// The resource waits for its cluster, a listener's address or CA, or a link's credentials.
         ClusterNotReady,
-        /// The cluster of a topic, user or schema [is stopped](../operations/stop-and-start.md).
+        /// The resource's cluster [is stopped](../operations/stop-and-start.md). `Ready` is `True`, unless a deletion waits.
         ClusterStopped,
         /// A user's credentials could not be generated, or the `KafkaUser` of a link's workers is stalled.
         CredentialsFailed,
@@ -185,8 +185,8 @@ reasons! {
         RegistryStarting,
         /// Certificates are being rotated. The message names the node that has not loaded them yet.
         RenewingCertificates,
-        /// The Kubernetes Node of a local volume was deleted, and [`storage.autoReplace`](../operations/replace-a-volume.md#local-volumes)
-        /// waits for its return.
+        /// A local volume is lost or empty, and [`storage.autoReplace`](../operations/replace-a-volume.md#local-volumes) waits
+        /// for its return, or for a Kubernetes node without another replica.
         ReplacingVolume,
         /// A PVC is being expanded.
         Resizing,
@@ -419,6 +419,18 @@ reasons! {
         /// A new cluster with a backup [does not own its bucket yet](../start/gitops.md#rebuilding-from-git). Its other
         /// resources wait with this reason.
         WaitingForBucket,
+        /// A new cluster with `secretBackupKey` [has not got its CAs back yet](../concepts/restore.md#cas-and-passwords). Its
+        /// other resources wait with this reason.
+        RestoringSecrets,
+        /// The Secret of `secretBackupKey` has no usable key, or not the one that the backup was made with.
+        WrongBackupKey,
+        /// A request to save or read the operator's secrets in the bucket failed. The operator retries.
+        SecretBackupFails,
+        /// A `KafkaUser` has got the password or certificate back that it had before its cluster was rebuilt.
+        CredentialsRestored,
+        /// A restore has brought back topic policies that `spec.topicPolicies` lacks. Add them there, or remove them as the
+        /// message says.
+        PoliciesNotInSpec,
     }
 
     "External clusters" {
@@ -746,6 +758,8 @@ reasons! {
         SchemaRegistered,
         /// A subject was [kept](../concepts/schemas.md#deleting) in spite of `deletionPolicy: Delete`.
         SubjectKept,
+        /// A new topic has the name of a deleted one, which [the backup still has](../operations/restore-a-topic.md#a-topic-that-was-created-again).
+        PreviousTopicInBackup,
         /// The topic was deleted in Kafka, and is created again, empty.
         TopicLost,
         /// A deleted `KafkaTopic` has deleted a topic that [connected clients](../operations/clients.md) used, or may have used.

@@ -6,7 +6,7 @@ mod owners;
 pub(crate) mod tests;
 
 pub use kinds::{ADOPT, Owning};
-pub use owners::{Inheritance, Ownership, owner_changes};
+pub use owners::{Inheritance, Ownership, owner_changes, owner_entry};
 
 use crate::managed::Verdict;
 use crate::{FIELD_MANAGER_FLAG, Reason};
@@ -41,6 +41,8 @@ pub struct Recovery {
     pub is_unfinished: bool,
     /// Whether the cluster is new, and does not own its bucket yet.
     pub awaits_bucket: bool,
+    /// Whether the cluster is new, and its CAs may still be replaced by those in its bucket.
+    pub awaits_secrets: bool,
     /// Whether it is a drill without [`ALLOW_WORKERS`].
     pub holds_workers: bool,
 }
@@ -57,6 +59,12 @@ impl Recovery {
                 "waiting for the new KafkaCluster '{cluster}' to own its bucket: see its condition Ready"
             );
             return Some(Verdict::reconciling(Reason::WaitingForBucket, message));
+        }
+        if self.awaits_secrets {
+            let message = format!(
+                "waiting for the new KafkaCluster '{cluster}' to get its CAs from its bucket: see its condition Ready"
+            );
+            return Some(Verdict::reconciling(Reason::RestoringSecrets, message));
         }
         None
     }

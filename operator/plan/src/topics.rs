@@ -2,13 +2,15 @@
 //!
 //! Partitions are added, the replication factor is changed, and configs are set; a topic config that is not in the spec
 //! is reset. A lower partition count is rejected before anything is changed. The copy of a mirror link keeps what the link
-//! may have set.
+//! may have set, and a topic keeps its [inherited] configs.
 
 mod copy;
 mod external;
 pub mod external_policies;
+pub mod inherited;
 pub mod last_point;
 pub mod policies;
+pub mod previous;
 mod resource;
 pub mod restore;
 mod retention_hold;

@@ -16,6 +16,7 @@ mod plan;
 pub mod refused;
 mod resource;
 mod restore;
+mod saved;
 mod seal;
 pub(crate) mod secret;
 
@@ -24,6 +25,7 @@ pub use cluster::{ClusterFacts, UserListener, UserRegistry};
 pub use limits::UserCounts;
 pub use plan::{Facts, Plan};
 pub use resource::{FINALIZER, KafkaUser, RENEW_CREDENTIALS};
+pub use saved::SavedCredentials;
 pub use seal::SealKey;
 pub use secret::{CLIENT_PROPERTIES, Secret, jaas_config, properties};
 

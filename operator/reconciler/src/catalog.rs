@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use api::UnmanagedStatus;
 use client::Client;
 use env::Env;
 use plan::cluster::Outage;
@@ -75,6 +76,8 @@ pub(crate) struct CatalogSnapshot<E: Env> {
     pub(crate) has_loaded_external: bool,
     /// By cluster, the desired replication factors of the topics that do not have them yet.
     pub(crate) replication_factors: BTreeMap<Key, BTreeMap<String, usize>>,
+    /// By cluster, what Kafka has and no resource declares, as far as this process has counted it.
+    pub(crate) unmanaged: BTreeMap<Key, Arc<UnmanagedStatus>>,
 }
 
 impl<E: Env> Default for CatalogSnapshot<E> {
@@ -86,6 +89,7 @@ impl<E: Env> Default for CatalogSnapshot<E> {
             external: BTreeMap::new(),
             has_loaded_external: false,
             replication_factors: BTreeMap::new(),
+            unmanaged: BTreeMap::new(),
         }
     }
 }
@@ -205,6 +209,36 @@ impl<E: Env> ClusterCatalog<E> {
             }
             has_changed
         });
+    }
+
+    /// The newest counts of a cluster, with the `stored` ones for what has not been counted yet.
+    pub(crate) fn unmanaged(
+        &self,
+        cluster: &Key,
+        stored: Option<UnmanagedStatus>,
+    ) -> Option<UnmanagedStatus> {
+        match self.snapshot.borrow().unmanaged.get(cluster) {
+            Some(counted) => Some(UnmanagedStatus::clone(counted).or(stored.unwrap_or_default())),
+            None => stored,
+        }
+    }
+
+    /// Hands new counts to the cluster controller, which writes them to the status.
+    pub(crate) fn set_unmanaged(&self, cluster: &Key, counted: UnmanagedStatus) {
+        self.snapshot.send_if_modified(|snapshot| {
+            let known = snapshot.unmanaged.get(cluster).map(|known| UnmanagedStatus::clone(known));
+            let counted = counted.or(known.clone().unwrap_or_default());
+            let has_changed = snapshot.clusters.contains_key(cluster) && known.as_ref() != Some(&counted);
+            if has_changed {
+                snapshot.unmanaged.insert(cluster.clone(), Arc::new(counted));
+            }
+            has_changed
+        });
+    }
+
+    /// Drops the counts of a deleted cluster.
+    pub(crate) fn forget_unmanaged(&self, cluster: &Key) {
+        self.snapshot.send_if_modified(|snapshot| snapshot.unmanaged.remove(cluster).is_some());
     }
 
     /// Changes the catalog and notifies subscribers.

@@ -24,6 +24,7 @@ mod queue;
 mod reconcile;
 mod roll;
 mod scale;
+mod secrets;
 mod service_accounts;
 mod settled;
 mod status;
@@ -135,6 +136,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     let mut triggers = triggers(&context, &worker.index);
     let mut clusters = context.clusters.watch();
     let mut replication_factors = BTreeMap::new();
+    let mut unmanaged = BTreeMap::new();
     let mut health_changes = Box::pin(monitor::changes(&worker));
     let mut queue = Queue::default();
     let mut lists = FirstLists::new(&context.options.namespaces);
@@ -176,6 +178,11 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
                 let changed = desired.iter().filter(|(key, factors)| replication_factors.get(*key) != Some(*factors));
                 changed.for_each(|(key, _)| queue.add(key.clone(), env.now()));
                 replication_factors = desired;
+
+                let counted = clusters.borrow().unmanaged.clone();
+                let changed = counted.iter().filter(|(key, counts)| unmanaged.get(*key) != Some(*counts));
+                changed.for_each(|(key, _)| queue.add(key.clone(), env.now()));
+                unmanaged = counted;
             }
             () = context.sleep_until(queue.next_due()), if running.len() < CONCURRENCY_MAX => {}
         }

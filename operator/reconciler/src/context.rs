@@ -15,6 +15,7 @@ use crate::catalog::ClusterCatalog;
 use crate::events::Events;
 use crate::metrics::Metrics;
 use crate::options::Options;
+use crate::secret_backup::KnownEntries;
 use crate::supervisor::Supervisor;
 
 /// The clients, options and state that all controllers share.
@@ -34,6 +35,8 @@ pub struct Context<E: Env> {
     pub(crate) events: Events,
     /// The clusters, as published to the other controllers.
     pub(crate) clusters: ClusterCatalog<E>,
+    /// What is known of the secrets in the clusters' buckets.
+    pub(crate) secret_entries: KnownEntries,
     /// Runs each reconciliation with a deadline.
     pub(crate) supervisor: Supervisor,
 }
@@ -53,7 +56,19 @@ impl<E: Env> Context<E> {
         let metrics = Metrics::default();
         let clusters = ClusterCatalog::new();
         let supervisor = Supervisor::new(Duration::from_secs(options.reconcile_timeout_seconds));
-        Arc::new(Self { env, with_tls, kube, kube_once, options, metrics, events, clusters, supervisor })
+        let secret_entries = KnownEntries::default();
+        Arc::new(Self {
+            env,
+            with_tls,
+            kube,
+            kube_once,
+            options,
+            metrics,
+            events,
+            clusters,
+            secret_entries,
+            supervisor,
+        })
     }
 
     /// Installs a panic hook: a panic in a reconciliation fails only its resource, and any other aborts the process.

@@ -26,6 +26,7 @@ mod options;
 mod resources;
 mod schemas;
 mod secret_access;
+mod secret_backup;
 mod supervisor;
 mod topics;
 mod users;

@@ -6,6 +6,7 @@
 //! cluster never run at once.
 
 mod batch;
+mod census;
 mod external;
 mod interrupted;
 mod kind;
@@ -37,7 +38,7 @@ use queue::WorkQueue;
 pub(crate) use queue::{INTERVAL, Item, Requeue};
 pub(crate) use report::{Report, publish_event};
 pub(crate) use resource::Resource;
-pub(crate) use scope::visible;
+pub(crate) use scope::{is_deleted_in_bulk, visible};
 pub(crate) use write::{add_finalizer, record_in_status, record_namespace, set_status};
 
 /// Reconciles all resources of a kind, forever. May be dropped at any moment.
@@ -50,6 +51,8 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
     let mut batches = FuturesUnordered::new();
     let mut schedule = owners::Schedule::default();
     let mut recordings = FuturesUnordered::new();
+    let mut census = census::Schedule::default();
+    let mut countings = FuturesUnordered::new();
     loop {
         if worker.first_lists.are_settled() {
             let unlisted = worker.first_lists.unlisted();
@@ -60,6 +63,10 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
             let is_complete = unlisted.is_empty();
             let due = schedule.take(&worker.known, &worker.queue, is_complete, context.env.now());
             recordings.extend(due.into_iter().map(|all| owners::run(&context, all)));
+
+            // A resource in a namespace that cannot be listed may declare anything.
+            let due = census.take(&worker.known, &worker.queue, context.env.now());
+            countings.extend(due.into_iter().map(|counting| counting.run(&context, is_complete)));
         }
 
         while let Some((key, items)) = worker.take_batch() {
@@ -76,10 +83,12 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
             biased;
             Some(done) = batches.next() => worker.queue.finish(&done.cluster, done.outcomes, context.env.now()),
             Some(done) = recordings.next() => schedule.finish(done),
+            Some(cluster) = countings.next() => census.finish(&cluster),
             Ok(()) = clusters.changed() => worker.handle_cluster_change(clusters.borrow_and_update().clone()),
             Some((source, update)) = events.next() => worker.handle_update(source, update),
             () = context.sleep_until(worker.next_due()) => {}
             () = context.sleep_until(schedule.tick) => {}
+            () = context.sleep_until(census.tick), if worker.first_lists.are_settled() => {}
         }
     }
 }

@@ -4,9 +4,11 @@ mod batch;
 mod copies;
 mod external;
 mod external_policies;
+mod inherited;
 mod kafka;
 mod last_point;
 mod policies;
+mod previous;
 mod protection;
 mod restore;
 mod retention_holds;
@@ -36,6 +38,7 @@ impl Kind for Topics {
     const NAME: &str = "KafkaTopic";
     const PLURAL: &str = "kafkatopics";
     const FINALIZER: &str = plan::topics::FINALIZER;
+    const COUNTS_UNMANAGED: bool = true;
 
     /// Kafka rejects two names that differ only in `.` and `_`.
     fn claim(topic: &KafkaTopic) -> String {
@@ -71,6 +74,21 @@ impl Kind for Topics {
         }
         outcomes.extend(managed::act_in_kafka(context, cluster, listed, items).await);
         outcomes
+    }
+
+    async fn count_unmanaged<E: Env>(
+        client: &client::Client<E>,
+        resources: &[Arc<Resource<Self>>],
+    ) -> Result<api::UnmanagedStatus, client::ClientError> {
+        let metadata = client.all_topics().await?;
+        let marked = match client.describe_mirror_topics().await {
+            Err(client::ClientError::Unsupported { .. }) => Vec::new(),
+            marked => marked?,
+        };
+        let copies = marked.iter().filter(|topic| !topic.mark.link.is_empty());
+        let copies = std::collections::BTreeSet::from_iter(copies.map(|topic| &topic.name));
+        let existing = metadata.topics.keys().filter(|name| !copies.contains(name)).map(String::as_str);
+        Ok(plan::unmanaged::topics(existing, resources.iter().map(|resource| &resource.object)))
     }
 
     async fn record_owners<E: Env>(
@@ -145,6 +163,7 @@ impl InKafka for Topics {
         }
 
         let resources = last_point::backed_up(batch, resources, &mut reports).await;
+        previous::record_deletions(batch, &resources).await;
         batch::delete(batch.context, batch.client, resources, &mut reports).await;
         reports
     }
@@ -153,8 +172,17 @@ impl InKafka for Topics {
         batch: &Batch<'_, E>,
         resources: Vec<Arc<Resource<Self>>>,
     ) -> Vec<Report<Self>> {
+        if resources.is_empty() {
+            return Vec::new();
+        }
+        let recorded = match inherited::read(batch).await {
+            Ok(recorded) => recorded,
+            Err(error) => return Report::unreachable(resources, &error),
+        };
+
         let mut reports = Vec::new();
-        batch::reconcile(batch, resources, &mut reports).await;
+        batch::reconcile(batch, resources, &recorded, &mut reports).await;
+        inherited::record(batch, &recorded, &mut reports).await;
         reports
     }
 }

@@ -1,7 +1,8 @@
 //! `KafkaUser`, as a kind of the shared controller.
 
-mod refused;
+pub(crate) mod refused;
 mod remove;
+mod saved;
 mod seal;
 pub(crate) mod secrets;
 mod update;
@@ -44,6 +45,7 @@ impl Kind for Users {
     const PLURAL: &str = "kafkausers";
     const FINALIZER: &str = plan::users::FINALIZER;
     const REQUEST_ANNOTATION: Option<&str> = Some(plan::users::RENEW_CREDENTIALS);
+    const COUNTS_UNMANAGED: bool = true;
 
     fn claim(user: &KafkaUser) -> String {
         user.principal_name()
@@ -83,6 +85,14 @@ impl Kind for Users {
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {
         managed::act_in_kafka(context, cluster, listed, items).await
+    }
+
+    async fn count_unmanaged<E: Env>(
+        client: &client::Client<E>,
+        resources: &[Arc<Resource>],
+    ) -> Result<api::UnmanagedStatus, ClientError> {
+        let stored = accounts::stored_access(client).await?;
+        Ok(plan::unmanaged::users(&stored, resources.iter().map(|resource| &resource.object)))
     }
 
     async fn record_owners<E: Env>(

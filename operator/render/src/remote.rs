@@ -40,6 +40,8 @@ impl NodeRemote {
         // The time of retention holds is a dynamic default, so that its change restarts no pod.
         let mut storage =
             RemoteStorage { moved_from: None, retention_hold_seconds: None, ..*spec.remote_storage.clone()? };
+        // Only the operator reads that key.
+        storage.secret_backup_key = None;
         if !is_broker {
             storage.endpoint = None;
             storage.region = None;
@@ -116,4 +118,17 @@ pub(crate) fn restore_entries(spec: &NodeSpec) -> Vec<(String, String)> {
         .filter(|(_, value)| !value.is_empty())
         .map(|(key, value)| (key.to_owned(), value))
         .collect()
+}
+
+/// The keys that only pods get. They are no part of the [`NodeSpec`], so they change no pod template, and the agent of an
+/// image writes them only if that image's broker knows them.
+pub(crate) fn pod_entries(spec: &NodeSpec) -> Vec<(String, String)> {
+    let mut keys = Vec::new();
+    if spec.remote.as_ref().is_some_and(|remote| remote.storage.backup) {
+        keys.push("ottla.remote.backup.at.shutdown");
+    }
+    if spec.restore.is_some() && spec.roles.contains(&NodeRole::Broker) {
+        keys.push("ottla.restore.suspend.users");
+    }
+    keys.into_iter().map(|key| (key.to_owned(), "true".to_owned())).collect()
 }

@@ -152,6 +152,9 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
     entries.extend(spec.security.entries(&facts.listener_paths));
     entries.extend(spec.remote.iter().flat_map(crate::NodeRemote::entries));
     entries.extend(crate::remote::restore_entries(spec));
+    if facts.peer_domain.is_some() {
+        entries.extend(crate::remote::pod_entries(spec));
+    }
     if spec.security.delegation_tokens {
         let key = facts.token_key.as_ref().ok_or(RenderError::NoTokenKey)?;
         entries.push((api::DelegationTokens::SECRET_KEY.to_owned(), key.expose().to_owned()));

@@ -70,6 +70,8 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("ottla.restore.topics", "use spec.restore.topics"),
     ("ottla.restore.exclude.topics", "use spec.restore.excludeTopics"),
     ("ottla.restore.brokers", "use spec.pools[].replicas"),
+    ("ottla.restore.suspend.users", "remove it"),
+    ("ottla.remote.backup.at.shutdown", "remove it"),
 ];
 
 /// Config keys that Ottla derives from `spec.authorization`. Without it they are accepted and have no effect.

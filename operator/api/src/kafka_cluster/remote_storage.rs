@@ -46,6 +46,10 @@ pub struct RemoteStorage {
     /// Continuously backs up all topics to the bucket, with group offsets, configs, ACLs, credentials and quotas.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub backup: bool,
+    /// Makes the backup also keep the operator's CAs, the refused certificates and the users' generated credentials,
+    /// encrypted with this key, so that a rebuild changes nothing for clients. Keep a copy of the key outside Kubernetes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret_backup_key: Option<SecretBackupKey>,
     /// Ends the retention hold of a restored topic this long after its restore, so that its expired records are deleted.
     /// Without it, a hold lasts until an administrator acts. A change applies to existing holds, and restarts no pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -89,6 +93,17 @@ pub enum BucketCredentialsType {
     WorkloadIdentity,
     /// The brokers' environment variables.
     Environment,
+}
+
+/// The key with which the operator encrypts its secrets for the backup.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = validations(SECRET_BACKUP_KEY, &[])))]
+pub struct SecretBackupKey {
+    /// A Secret whose entry `key` has at least 32 random characters, as from `openssl rand -base64 32`. After a change of
+    /// the key, its entry `previous-key` can hold the one before.
+    #[schemars(length(min = 1, max = 253))]
+    pub secret_name: String,
 }
 
 /// A proxy that tunnels connections with CONNECT.
@@ -230,6 +245,12 @@ const STORAGE: &[Rule<RemoteStorage>] = &[
         holds: |it| it.directory().is_none() || !it.has_proxy_or_kms_key(),
     },
     Rule {
+        field: "secretBackupKey",
+        message: "the secrets are a part of the backup: set backup to true, or remove this field",
+        cel: "!has(self.secretBackupKey) || has(self.backup) && self.backup",
+        holds: |it| it.secret_backup_key.is_none() || it.backup,
+    },
+    Rule {
         field: "kmsKey",
         message: "use a key's id, ARN or alias for s3://, projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/KEY \
                   for gs://, or the name of an encryption scope for azure://",
@@ -245,6 +266,13 @@ const STORAGE: &[Rule<RemoteStorage>] = &[
         },
     },
 ];
+
+const SECRET_BACKUP_KEY: &[Rule<SecretBackupKey>] = &[Rule {
+    field: "secretName",
+    message: NOT_A_SECRET_NAME,
+    cel: "self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')",
+    holds: |it| is_object_name(&it.secret_name),
+}];
 
 const PROXY: &[Rule<BucketProxy>] = &[
     Rule {
@@ -285,6 +313,9 @@ pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation
     check(STORAGE, "spec.remoteStorage", storage, violations);
     if let Some(credentials) = &storage.credentials {
         check(CREDENTIALS, "spec.remoteStorage.credentials", credentials, violations);
+    }
+    if let Some(key) = &storage.secret_backup_key {
+        check(SECRET_BACKUP_KEY, "spec.remoteStorage.secretBackupKey", key, violations);
     }
     if let Some(proxy) = &storage.proxy {
         check(PROXY, "spec.remoteStorage.proxy", proxy, violations);

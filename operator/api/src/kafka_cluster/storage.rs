@@ -39,8 +39,8 @@ pub struct Storage {
     /// fill it that far. The StorageClass must allow volume expansion.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auto_expand: Option<AutoExpand>,
-    /// Replaces a local volume whose Kubernetes Node was deleted, if other nodes have all of its data.
-    /// `{}` enables it.
+    /// Replaces a local volume that has become empty, or whose Kubernetes Node was deleted, if other nodes have all of its
+    /// data. `{}` enables it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auto_replace: Option<AutoReplace>,
 }
@@ -49,7 +49,7 @@ pub struct Storage {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct AutoReplace {
-    /// How long the Node must stay deleted. A machine that registers again in this time keeps its volumes.
+    /// How long the Node must stay deleted, or the volume empty. A machine that returns with its data in this time keeps it.
     #[serde(default = "ten_minutes")]
     #[schemars(range(min = 10, max = 604_800))]
     pub after_seconds: u32,

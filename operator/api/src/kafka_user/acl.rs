@@ -1,4 +1,7 @@
 //! The ACLs of a `KafkaUser`.
+//!
+//! The CRD has no defaults inside this list, which has no merge keys. Argo CD predicts a server-side apply without
+//! defaults, and would report the user as out of sync forever. The types fill them in instead.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -32,8 +35,9 @@ pub enum UserAuthorizationType {
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::ACL, &[])))]
 pub struct AclRule {
-    /// Whether the rule allows or denies.
+    /// Whether the rule allows or denies. Defaults to `allow`.
     #[serde(rename = "type", default)]
+    #[schemars(extend("default" = null))]
     pub kind: AclRuleType,
     /// The resources that the rule applies to.
     pub resource: AclResource,
@@ -70,8 +74,9 @@ pub struct AclResource {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 255))]
     pub name: Option<String>,
-    /// How `name` is compared.
+    /// How `name` is compared. Defaults to `literal`.
     #[serde(default)]
+    #[schemars(extend("default" = null))]
     pub pattern_type: AclPatternType,
 }
 

@@ -274,7 +274,8 @@ pub(super) const ACL_RESOURCE: &[Rule<AclResource>] = &[
         field: "name",
         message: "there is only one cluster: remove name and patternType",
         cel: "self.type != 'cluster' || \
-              self.patternType == 'literal' && (!has(self.name) || self.name == 'kafka-cluster')",
+              (!has(self.patternType) || self.patternType == 'literal') && \
+              (!has(self.name) || self.name == 'kafka-cluster')",
         holds: |resource| {
             resource.kind != AclResourceType::Cluster
                 || resource.pattern_type == AclPatternType::Literal

@@ -113,12 +113,36 @@ impl RestoreStatus {
     }
 }
 
+/// The restore of the operator's secrets into a new `KafkaCluster`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct SecretRestoreStatus {
+    /// How far it is. The cluster and its other resources wait during `Pending` and `Loading`.
+    pub phase: SecretRestorePhase,
+    /// When the CAs were restored, in RFC 3339.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time: Option<String>,
+}
+
+/// How far the restore of the operator's secrets is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum SecretRestorePhase {
+    /// The bucket has not been read yet, so the CAs may still be replaced.
+    Pending,
+    /// The CAs are restored, and the brokers get time to load them.
+    Loading,
+    /// The CAs are in use. Each user gets its credentials when its resource appears.
+    Complete,
+    /// The bucket had no secrets of an earlier `KafkaCluster`.
+    NothingFound,
+}
+
 /// The volumes of a cluster that waits for its bucket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum BucketWait {
     /// The operator has created them, so the cluster is empty.
     NewVolumes,
-    /// They are older than the status. The wait also ends if they have topics.
+    /// They are older than the status. If they have topics, the cluster's other resources do not wait.
     ExistingVolumes,
 }
 

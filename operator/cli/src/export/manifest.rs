@@ -28,7 +28,7 @@ pub struct Manifest {
     kind: &'static str,
     /// The field for a `kafka_name` that differs from the resource's name.
     name_field: &'static str,
-    kafka_name: String,
+    pub(super) kafka_name: String,
     pub spec: Value,
 }
 

@@ -1,6 +1,6 @@
 //! Existing topics as `KafkaTopic`s. A topic whose configs are unknown gets none, because it would reset them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use client::{Client, ClientError, ConfigEntry, ConfigResource, Reassignment, Topic};
 use env::machine::Machine;
@@ -16,6 +16,7 @@ type Reassignments = BTreeMap<TopicPartition, Reassignment>;
 
 pub(super) async fn read(
     client: &Client<Machine>,
+    declared: &BTreeSet<String>,
     omissions: &mut Omissions,
 ) -> Result<Vec<Manifest>, ClientError> {
     let metadata = client.all_topics().await?;
@@ -23,8 +24,12 @@ pub(super) async fn read(
 
     let is_internal =
         |name: &&str| name.starts_with("__") || plan::state_topics::reserved_contents(name).is_some();
-    let (internal, names): (Vec<&str>, Vec<&str>) =
-        metadata.topics.keys().map(String::as_str).partition(is_internal);
+    let (internal, names): (Vec<&str>, Vec<&str>) = metadata
+        .topics
+        .keys()
+        .filter(|name| !declared.contains(*name))
+        .map(String::as_str)
+        .partition(is_internal);
     if !internal.is_empty() {
         omissions.notes.push(format!("internal topics get no resource: {}", internal.join(", ")));
     }

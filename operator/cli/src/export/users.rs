@@ -5,9 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use client::{Client, QuotaEntity, Sasl};
+use client::{Client, QuotaEntity, Sasl, Standing};
 use env::machine::Machine;
 use model::ErrorCode;
+use plan::unmanaged::user_of;
 use plan::users::existing;
 use security::acl::{Acl, AclFilter};
 use security::service_account;
@@ -27,13 +28,24 @@ pub(super) struct User {
 pub(super) async fn read(
     client: &Client<Machine>,
     excluded: &[String],
+    declared: &BTreeSet<String>,
     omissions: &mut Omissions,
 ) -> Vec<Manifest> {
-    let acls = match client.describe_acls(&AclFilter::default()).await {
-        Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => Ok(BTreeSet::new()),
+    let acls = match client.describe_stored_acls(&AclFilter::default()).await {
+        Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => Ok(BTreeMap::new()),
         acls => acls,
     };
-    let acls = omissions.read("the ACLs", "Describe on the cluster", acls).unwrap_or_default();
+    let mut acls = omissions.read("the ACLs", "Describe on the cluster", acls).unwrap_or_default();
+    acls.retain(|acl, _| !user_of(acl).is_some_and(|name| declared.contains(name)));
+
+    let suspended = acls.iter().filter(|(_, standing)| **standing == Standing::Suspended);
+    for principal in BTreeSet::from_iter(suspended.map(|(acl, _)| &acl.principal)) {
+        omissions.notes.push(format!(
+            "the ACLs of {principal} are suspended since a restore, and may have been revoked: applying its resource puts \
+             them in force"
+        ));
+    }
+    let acls = acls.into_keys().collect();
 
     let quotas = client.describe_client_quotas().await;
     let quotas = omissions.read("the quotas", "DescribeConfigs on the cluster", quotas).unwrap_or_default();
@@ -44,6 +56,8 @@ pub(super) async fn read(
         .unwrap_or_default();
 
     let mut users = by_user(acls, quotas, omissions);
+    users.retain(|name, _| !declared.contains(name));
+    passwords.retain(|name, _| !declared.contains(name));
     for name in excluded {
         let name = name.strip_prefix("User:").unwrap_or(name);
         let had_password = passwords.remove(name).is_some();

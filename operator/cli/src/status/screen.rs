@@ -185,11 +185,25 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
         );
     }
 
+    screen.list("Not in Git", unmanaged(&cluster["unmanaged"]).into_iter(), 2);
     screen.list("Not shown", problems(cluster, &["NotChecked"]), 2);
     if screen.is_shortened {
         screen.text += "Shortened; -o wide shows everything.\n";
     }
     screen.text
+}
+
+/// A line for each kind of thing that Kafka has without a resource.
+fn unmanaged(all: &Value) -> Vec<String> {
+    let kinds =
+        [("topics", "topic"), ("users", "user"), ("suspendedUsers", "suspended user"), ("acls", "ACL")];
+    let line = |(field, noun): (&str, &str)| {
+        let count = all[field]["count"].as_u64().filter(|count| *count > 0)? as usize;
+        let names = Vec::from_iter(items(&all[field]["names"]).iter().map(text));
+        let more = if names.len() < count { ", and more" } else { "" };
+        Some(format!("{}: {}{more}", counted(count, noun), names.join(", ")))
+    };
+    kinds.into_iter().filter_map(line).collect()
 }
 
 /// The messages of the problems with these severities, except those that have a line of their own.

@@ -195,6 +195,12 @@ fn workers_row(connect: &Value) -> Value {
 }
 
 fn health(resource: &Value) -> &'static str {
+    // The resources of a stopped cluster are `Ready` only so that GitOps tools do not wait for them.
+    let ready = condition(resource, "Ready");
+    if is_observed(resource) && ready["status"] == "True" && ready["reason"] == "ClusterStopped" {
+        return "Paused";
+    }
+
     let holds = |kind: &&str| is_observed(resource) && condition(resource, kind)["status"] == "True";
     ["Stalled", "Reconciling", "Paused", "Ready"].into_iter().find(holds).unwrap_or("Unknown")
 }

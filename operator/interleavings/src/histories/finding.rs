@@ -75,8 +75,6 @@ pub enum Circumstance {
     TakenBack,
     /// The bucket has got another owner, by a rebuild, a recreation or a takeover.
     NewOwner,
-    /// The main cluster has topic policies from its backup that Git does not have.
-    InheritedPolicy,
     WrongClock,
     ShortListings,
     EmptyFolders,

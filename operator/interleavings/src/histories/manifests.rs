@@ -17,6 +17,9 @@ pub const NEW_PASSWORD: &str = "ottla.dev/renew-credentials";
 pub const BUCKET_URL: &str = "s3://records/main";
 /// The Secret with the bucket's credentials, which is not in Git.
 pub const BUCKET_SECRET: &str = "bucket";
+/// The Secret of `secretBackupKey`, and its key in base64.
+pub const BACKUP_KEY_SECRET: &str = "backup-key";
+pub const BACKUP_KEY: &str = "MDEyMzQ1Njc4OWFiY2RlZmdoaWprbG1ub3BxcnN0dXY=";
 /// The port of the listener at which users log in.
 pub const SCRAM_PORT: u16 = 9092;
 
@@ -87,6 +90,11 @@ pub fn cluster(site: Site, broker_count: i32, default_retention: Millis) -> Valu
         "config": scale::backup_config(),
     });
     manifest(CLUSTER, site.name(), patched(spec, &backup))
+}
+
+/// The patch that makes the main cluster's backup keep the users' passwords.
+pub fn secret_backup() -> Value {
+    json!({"spec": {"remoteStorage": {"secretBackupKey": {"secretName": BACKUP_KEY_SECRET}}}})
 }
 
 pub fn topic(topic: &TopicAt, spec: &Value) -> Value {

@@ -8,9 +8,7 @@
 
 mod examples;
 
-use super::finding::Circumstance::{self, *};
-use super::finding::Finding;
-use super::finding::Symptom::{self, *};
+use super::finding::{Circumstance, Finding, Symptom};
 use super::step::History;
 
 /// A known fault of the product.
@@ -30,60 +28,19 @@ pub struct Cause {
 }
 
 /// The first entry that matches is a finding's cause.
-pub const OPEN: &[Cause] = &[
-    Cause {
-        name: "plan-misses-loss-at-promotion",
-        fault: "After a switch, a KafkaTopic resets the retention that the link had copied, and no plan says so.",
-        symptoms: &[RecordsLost],
-        circumstances: &[Switched, ConfigReset],
-        mentions: "",
-        ends_history: false,
-        example: examples::plan_misses_loss_at_promotion,
-    },
-    Cause {
-        name: "restored-config-reset",
-        fault: "The configs of a restored topic are remembered only in its resource's status, and are reset without it.",
-        symptoms: &[RecordsLost],
-        circumstances: &[TopicRestored, ConfigReset],
-        mentions: "",
-        ends_history: false,
-        example: examples::restored_config_reset,
-    },
-    Cause {
-        name: "recreated-without-backup",
-        fault: "A KafkaCluster that is created again on its volumes is Ready, and its backup has stopped.",
-        symptoms: &[ReadyWithoutBackup],
-        circumstances: &[ClusterRecreated],
-        mentions: "",
-        ends_history: false,
-        example: examples::recreated_without_backup,
-    },
-    Cause {
-        name: "restored-policy-outlives-git",
-        fault: "No status shows a restored policy that Git lacks, or says how to remove it, although it blocks a link back.",
-        symptoms: &[Unsettled],
-        circumstances: &[InheritedPolicy],
-        mentions: "KafkaMirrorLink",
-        ends_history: true,
-        example: examples::restored_policy_outlives_git,
-    },
-    Cause {
-        name: "revoked-user-restored",
-        fault: "A rebuilt cluster has the logins and ACLs of its point, also those that were revoked since.",
-        symptoms: &[RevokedAccessReturns, NotRevoked],
-        circumstances: &[Rebuilt],
-        mentions: "",
-        ends_history: false,
-        example: examples::revoked_user_restored,
-    },
-];
+pub const OPEN: &[Cause] = &[];
 
 /// The name and the example of a cause that is fixed.
 pub type Fixed = (&'static str, fn() -> History);
 
 /// These examples must have no finding.
 pub const FIXED: &[Fixed] = &[
+    ("revoked-user-restored", examples::revoked_user_restored),
+    ("restored-policy-outlives-git", examples::restored_policy_outlives_git),
+    ("recreated-without-backup", examples::recreated_without_backup),
     ("policy-untiering-deletes-protected-topic", examples::policy_untiering_deletes_protected_topic),
+    ("restored-config-reset", examples::restored_config_reset),
+    ("plan-misses-loss-at-promotion", examples::plan_misses_loss_at_promotion),
     ("link-back-offers-no-new-copy", examples::link_back_offers_no_new_copy),
     ("mirror-failback-skips-unread-records", examples::mirror_failback_skips_unread_records),
     ("restore-commits-half-a-transaction", examples::restore_commits_half_a_transaction),

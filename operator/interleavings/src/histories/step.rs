@@ -201,6 +201,7 @@ const KINDS: &[Kind] = &[
         Action::Patch(draw.user(), json!({"spec": {"authorization": draw.authorization()}}))
     }),
     (Theme::Users, 2, |draw| Action::Patch(draw.user(), manifests::new_password(draw.rng.below(1000)))),
+    (Theme::Users, 3, |_| Action::Patch(Resource::Cluster(Site::Main), manifests::secret_backup())),
     (Theme::Users, 4, |draw| Action::Prune(draw.user())),
     (Theme::Users, 1, |draw| Action::Rename(draw.user())),
     (Theme::Users, 1, |draw| Action::LoseStatus(draw.user())),

@@ -334,6 +334,7 @@ impl RestoreBucket {
             retention_hold_seconds: declared.and_then(|it| it.retention_hold_seconds),
             takeover_generation: declared.and_then(|it| it.takeover_generation),
             moved_from: None,
+            secret_backup_key: None,
         }
     }
 }

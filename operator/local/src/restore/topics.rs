@@ -1,7 +1,7 @@
 //! Restores the missing topics that have `spec.restore`, before the other topics are created.
 //!
 //! As on Kubernetes, a restore continues at the next start, an edit cancels an unfinished one, and the restored configs
-//! stay until the manifest names them.
+//! stay until the manifest names them. The data directory lists those, until [`crate::topics`] has recorded them in Kafka.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -83,7 +83,7 @@ pub(crate) async fn run(
         }
     }
 
-    record(&client, topics, &restored, data_dir, &note).await
+    record(&client, topics, &restored, &known, data_dir).await
 }
 
 /// Whether an earlier start has left an unfinished restore that the manifest no longer has.
@@ -155,13 +155,14 @@ fn is_final(refusal: &RemoteProblem) -> bool {
         && fault_verdict(&refusal.reason, &refusal.message).health == Health::Stalled
 }
 
-/// Records the `restored` topics as the manifest's own, and which configs each topic still inherits.
+/// Records the `restored` topics as the manifest's own, and which configs each topic still inherits. `known` also has the
+/// restores that a command has requested.
 async fn record(
     client: &Client<Machine>,
     topics: &BTreeMap<String, Topic>,
     restored: &BTreeSet<&str>,
+    known: &[TopicRestoreState],
     data_dir: &mut DataDir,
-    note: impl Fn(String),
 ) -> Result<(), UpError> {
     let mut owned = data_dir.state.topics.clone();
     let mut inherited = data_dir.state.inherited_configs.clone();
@@ -175,18 +176,17 @@ async fn record(
         let topic = &topics[&name];
 
         // The topic may also have come back with its whole cluster, into a new data directory.
-        if restored.contains(name.as_str()) || (topic.restore.is_some() && !owned.contains(&name)) {
+        let is_own = restored.contains(name.as_str()) || (topic.restore.is_some() && !owned.contains(&name));
+        if is_own || known.iter().any(|state| state.topic_id.to_string() == topic_id) {
             let keys = live.configs.into_keys().collect();
             inherited.entry(name.clone()).or_insert(InheritedConfig { topic_id, keys });
+        }
+        if is_own {
             owned.insert(name.clone());
         }
 
         let Some(config) = inherited.get_mut(&name) else { continue };
         config.keys.retain(|key| !topic.desired.configs.contains_key(key));
-        if !config.keys.is_empty() {
-            let keys = Vec::from_iter(config.keys.clone()).join(", ");
-            note(format!("topic {name}: keeps these restored configs until the file sets them: {keys}"));
-        }
     }
 
     data_dir.record_inherited_configs(inherited)?;

@@ -68,7 +68,7 @@ pub(crate) async fn register(
 
         match verdict.health {
             Health::Stalled => errors.push(at_field(place, &verdict)),
-            Health::Reconciling => {
+            Health::Reconciling | Health::Suspended => {
                 note(format!("schema {subject}: skipped until the next start: {}", verdict.message))
             }
             Health::Ready if verdict.reason == Reason::Ready => {}

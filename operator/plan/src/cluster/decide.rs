@@ -5,6 +5,7 @@
 //! unless the brokers have accepted its configuration and it can start.
 
 pub(super) mod features;
+pub(super) mod free_machines;
 pub(super) mod replacements;
 pub(super) mod restarts;
 

@@ -20,6 +20,8 @@ pub struct Facts {
     pub replica_bytes: BTreeMap<i32, u64>,
     /// Those of the [`super::unschedulable_volumes`] that are local to a deleted Kubernetes Node, each with its name.
     pub deleted_machines: BTreeMap<String, String>,
+    /// Those of the [`super::empty_volumes`] that are local to one Kubernetes node, each with its name.
+    pub wiped_machines: BTreeMap<String, String>,
     /// The resource's UID.
     pub uid: String,
     /// The resource's `metadata.generation`.
@@ -63,6 +65,8 @@ pub struct Facts {
     pub replication_factors: BTreeMap<String, usize>,
     /// Config keys that the brokers refused to change, with their error messages.
     pub refused_configs: BTreeMap<String, String>,
+    /// What this reconciliation has done about the secrets in the bucket.
+    pub secret_restore: Option<api::SecretRestoreStatus>,
     /// The time in RFC 3339.
     pub now: String,
 }
@@ -120,6 +124,7 @@ impl Facts {
             starting_empty: BTreeSet::new(),
             replica_bytes: BTreeMap::new(),
             deleted_machines: BTreeMap::new(),
+            wiped_machines: BTreeMap::new(),
             node_labels: BTreeMap::new(),
             exposure: Exposure::default(),
             service_accounts: ServiceAccountFacts::default(),
@@ -131,6 +136,7 @@ impl Facts {
             health: None,
             events: Vec::new(),
             refused_configs: BTreeMap::new(),
+            secret_restore: None,
         };
         facts.retain_running_nodes();
         facts

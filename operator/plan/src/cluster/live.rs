@@ -2,6 +2,7 @@
 
 pub(super) mod adoption;
 pub(super) mod approval;
+pub(super) mod bucket_owner;
 pub(super) mod bucket_wait;
 pub(super) mod budgets;
 pub(super) mod certificates;
@@ -28,6 +29,7 @@ pub(super) mod remote;
 pub(super) mod restart_request;
 pub(super) mod restore;
 pub(super) mod rollout;
+pub(super) mod secret_backup;
 pub(super) mod service_accounts;
 pub(super) mod stale;
 pub(super) mod topic_policies;

@@ -13,11 +13,12 @@ use super::compare::Plan;
 use super::live::pods::{PodFailure, PodState, find, state, stuck_terminating};
 use super::live::{
     bucket_wait, corrections, diagnosis, failed_volumes, health, image, inherited_config, lost_volumes,
-    point_requests, remote, restore, rollout, service_accounts, topic_policies,
+    point_requests, remote, restore, rollout, secret_backup, service_accounts, topic_policies,
 };
 use super::names::{Names, node_ids};
 use super::validate::configuration;
 use super::{Concern, Facts, PointResponse, Problem, balanced_brokers};
+use crate::secret_backup::SecretBackupError;
 use crate::{Health, Reason, condition, conditions};
 
 /// The outcome of applying a [`Plan`], for the status.
@@ -35,6 +36,8 @@ pub struct Progress {
     pub point_response: Option<PointResponse>,
     /// How existing topics violate the topic policies; `None` if that was not checked.
     pub policy_violations: Option<Vec<String>>,
+    /// Whether the bucket has the current secrets; `None` if that was not checked.
+    pub secret_backup: Option<Result<(), SecretBackupError>>,
 }
 
 /// The status after a plan has been applied as far as possible.
@@ -98,6 +101,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
     conditions.extend(service_accounts::conditions(facts));
     conditions.extend(health::bucket_condition(facts));
     conditions.extend(health::recovery_conditions(facts));
+    conditions.extend(secret_backup::condition(facts, progress.secret_backup.as_ref()));
     conditions.extend(registry::condition(facts));
     conditions.extend(topic_policies::condition(facts));
     if let Some(violations) = &progress.policy_violations {
@@ -126,6 +130,9 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         backup_before_stop: point_requests::before_stop(facts, problems, progress.point_response.as_ref()),
         restore: restore::status(facts)
             .map(|restore| RestoreStatus { inherited_config: inherited_config::keys(facts), ..restore }),
+        secret_restore: secret_backup::status(facts),
+        // The reconciler adds what the controllers of topics and users have counted since.
+        unmanaged: facts.status.unmanaged.clone(),
         plan: plan::plan_status(facts, plan, progress),
         // The reconciler fills this in, because it needs requests to the brokers.
         preview: None,
@@ -235,7 +242,8 @@ fn verdict(
     }
 
     if ready == all {
-        if let Some(problem) = bucket_wait::problem(facts).or_else(|| registry::problem(facts)) {
+        let wait = bucket_wait::problem(facts).or_else(|| secret_backup::problem(facts));
+        if let Some(problem) = wait.or_else(|| registry::problem(facts)) {
             let health = if problem.is_stalled { Health::Stalled } else { Health::Reconciling };
             return (health, Cause::Own(problem.reason), problem.message);
         }
@@ -282,7 +290,10 @@ fn with_restore(
 ) -> (Health, Cause, String) {
     let is_effect = match cause {
         Cause::Own(
-            Reason::PartitionsWithoutLeader | Reason::PartitionsUnderMinIsr | Reason::RegistryPending,
+            Reason::PartitionsWithoutLeader
+            | Reason::PartitionsUnderMinIsr
+            | Reason::RegistryPending
+            | Reason::RestoringSecrets,
         ) => true,
         Cause::Own(Reason::Starting) => restore::is_restoring(facts),
         _ => state == Health::Ready,

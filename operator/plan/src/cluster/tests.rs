@@ -28,6 +28,7 @@ mod restores;
 mod retention;
 mod rolls;
 mod scaling;
+mod secret_backups;
 mod security;
 mod served;
 mod service_accounts;
@@ -89,6 +90,8 @@ impl World {
             starting_empty: BTreeSet::new(),
             replica_bytes: BTreeMap::new(),
             deleted_machines: BTreeMap::new(),
+            secret_restore: None,
+            wiped_machines: BTreeMap::new(),
             uid: "uid-1".to_owned(),
             generation: 1,
             status: KafkaClusterStatus::default(),

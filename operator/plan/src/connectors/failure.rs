@@ -14,6 +14,8 @@ pub enum ConnectorError {
     NoConnect,
     /// The workers' cluster allows no change.
     Forbidden(Verdict),
+    /// The workers' `KafkaCluster`, which has this name, is stopped.
+    ClusterStopped(String),
     /// No worker is ready, or none responded. A change may still take effect.
     Unavailable(String),
     /// The workers rebalance, or do not agree yet on which connectors exist.
@@ -45,6 +47,7 @@ impl KafkaConnector {
                 Verdict::reconciling(Reason::ConnectNotReady, message)
             }
             ConnectorError::Forbidden(verdict) => verdict.clone(),
+            ConnectorError::ClusterStopped(cluster) => self.stopped_with(cluster),
             ConnectorError::Busy => Verdict::reconciling(
                 Reason::ConnectorChanging,
                 "waiting for the workers to finish a rebalance",

@@ -5,7 +5,6 @@ mod rights;
 mod status;
 mod workers;
 
-use api::kafka_mirror_link::LinkState;
 use api::{KafkaClusterSpec, ListenerStatus};
 use serde_json::{Value, json};
 
@@ -59,4 +58,21 @@ fn access(link: &KafkaMirrorLink, side: Side, listeners: &str, fields: &str) -> 
 
 fn secret(yaml: &str) -> Secret {
     Secret::from_json(&api::from_yaml(yaml).unwrap())
+}
+
+#[test]
+fn a_link_is_stopped_with_its_clusters_unless_its_source_runs_or_it_is_to_switch() {
+    let both = &Side::BOTH[..];
+    for (fields, stopped, expected) in [
+        ("", both, true),
+        ("", &[Side::Source], false),
+        ("", &[Side::Target], false),
+        ("state: Paused", both, true),
+        ("state: Promoted", both, false),
+        ("state: FailedOver", both, false),
+    ] {
+        let verdict = link(fields).stopped_with_clusters(|side| stopped.contains(&side));
+        let health = verdict.map(|verdict| verdict.health);
+        assert_eq!(health, expected.then_some(crate::Health::Suspended), "{fields} {stopped:?}");
+    }
 }

@@ -26,6 +26,8 @@ responds, enough in-sync replicas and disk space. An outage is reported after 10
 `Ready` only in a new cluster with a backup. |
 | `BackupReady` | clusters | Present with a backup, except in a drill; `True` while the newest recovery point is \
 recent, complete and not known to be damaged, and the verification is not overdue. It does not affect `Ready`. |
+| `SecretsBackedUp` | clusters | Present with `secretBackupKey`, except in a drill; `True` while the bucket has the \
+current CAs, refused certificates and generated credentials. It does not affect `Ready`. |
 | `Restored` | clusters | Present with a restore, unless `ifBackupExists` has restored nothing; `True` once it is complete. Its message says what the restore lacks, and \
 whose retention is held. |
 | `RetentionHeld` | topics | Present while a restore \

@@ -101,10 +101,12 @@ impl Owning for KafkaUser {
     }
 
     fn ownership(&self) -> Option<Ownership> {
-        // A link's user is named after a UID, which no resource has again.
-        let is_of_link = crate::links::link_namespace(&self.name).is_some();
-        (self.has_claimed() && !is_of_link)
-            .then(|| Ownership { parts: self.status.managed.clone(), ..self.as_owner() })
+        // A link's user is named after a UID, which no resource has again. It is recorded so that a restore suspends it.
+        self.has_claimed().then(|| Ownership {
+            parts: self.status.managed.clone(),
+            has_certificate: !self.status.certificates.is_empty(),
+            ..self.as_owner()
+        })
     }
 
     fn is_named_by(&self, owner: &Ownership) -> bool {

@@ -26,6 +26,9 @@ pub struct Ownership {
     pub(crate) topic_id: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) parts: Vec<UserPart>,
+    /// Whether the operator issues the user's certificates. Brokers read this and `parts`, to suspend restored users.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_certificate: bool,
     /// The `status.inheritedConfig` of a topic.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) inherited_config: Vec<String>,
@@ -73,6 +76,14 @@ pub fn owner_changes<'a, R: Owning + 'a>(
     let changed = desired.iter().filter(|(key, desired)| entry(key).as_ref() != Some(desired));
     let changed = changed.map(|(key, desired)| (key.clone(), Some(serde_json::json!(desired).to_string())));
     ended.map(|key| (key.clone(), None)).chain(changed).collect()
+}
+
+/// The entry that names a resource as an owner, for a cluster that keeps such entries.
+pub fn owner_entry(recovery: &Recovery, resource: &impl Owning) -> Option<(String, Option<String>)> {
+    let cluster = recovery.cluster_uid.clone().filter(|_| recovery.has_backup || recovery.is_restored)?;
+    let key = Some(resource.owner_key()).filter(|key| key.len() <= KEY_BYTES_MAX)?;
+    let entry = Entry { cluster, owner: resource.ownership()? };
+    Some((key, Some(serde_json::json!(entry).to_string())))
 }
 
 /// The owners in the backup whose names have had no owner since the restore.

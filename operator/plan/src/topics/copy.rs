@@ -59,8 +59,8 @@ impl CopyOf {
 
         (!differences.is_empty()).then(|| {
             format!(
-                "the topic is a copy of mirror link '{}', and keeps these values until {end}: {}; to change a config \
-                 before that, use spec.configs.set of the link",
+                "the topic is a copy of mirror link '{}', and keeps these values at least until {end}: {}; to change a \
+                 config before that, use spec.configs.set of the link",
                 self.link,
                 differences.join("; ")
             )

@@ -441,11 +441,6 @@ impl KafkaTopic {
         let before = &self.status;
         let seen = live
             .filter(|live| self.has_finalizer && (before.external_cluster.is_none() || self.may_own(live)));
-        let inherited_config = if verdict.health == Health::Ready {
-            self.inherited_keys().map(str::to_owned).collect()
-        } else {
-            before.inherited_config.clone()
-        };
 
         let mut conditions = verdict.conditions(&before.conditions, self.generation, now);
         conditions.extend(self.retention_hold_condition(now));
@@ -459,7 +454,7 @@ impl KafkaTopic {
                     before.applied_generation.or(Some(self.generation))
                 }
                 Health::Ready => Some(self.generation),
-                Health::Reconciling | Health::Stalled => before.applied_generation,
+                Health::Reconciling | Health::Suspended | Health::Stalled => before.applied_generation,
             },
             topic_name: Some(self.topic_name().to_owned()),
             topic_id: seen.map(|live| live.id.clone()).or_else(|| before.topic_id.clone()),
@@ -467,7 +462,9 @@ impl KafkaTopic {
             replicas: seen.and_then(|live| live.topic.replication_factor).or(before.replicas),
             restore: before.restore.clone(),
             retention_hold: before.retention_hold.clone(),
-            inherited_config,
+            inherited_config: self.inherited_keys_after(verdict),
+            inherited_from_link: before.inherited_from_link.clone(),
+            previous_topic: before.previous_topic.clone(),
             backup_before_deletion: before.backup_before_deletion.clone(),
             external_cluster: before.external_cluster.clone(),
             reverted_at: before.reverted_at.clone(),

@@ -5,7 +5,7 @@
 //! 2. While the status has an unfinished restore, the finalizer proves no ownership, because a producer may create a topic
 //!    of that name first. The proof is the requester, which the brokers keep with the restored topic.
 //! 3. Once clients see the topic, the status gets its id and the keys of its configs. Those that the spec does not name
-//!    are inherited, since a reset of `cleanup.policy` or `retention.ms` would delete the restored records.
+//!    are [inherited](super::inherited).
 //!
 //! The operator can be killed between any two steps.
 
@@ -14,7 +14,7 @@ use api::{KafkaTopicStatus, TopicRestore, TopicRestoreStatus};
 use super::{KafkaTopic, LiveTopic};
 use crate::Reason;
 use crate::managed::{Grants, ResourceEvent, Verdict, has_prefix, quoted};
-use crate::recovery::Inheritance;
+use crate::recovery::{Inheritance, Ownership};
 
 /// A topic's restore, as the brokers report it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -189,13 +189,16 @@ impl KafkaTopic {
             return RestorePlan { status, action: RestoreAction::Continue(None) };
         }
 
-        let former =
-            facts.inheritance.ownership(self).filter(|owner| owner.topic_id.as_ref() == Some(&live.id));
+        let is_of_topic = |owner: &&Ownership| owner.topic_id.as_ref() == Some(&live.id);
+        let former = facts.inheritance.ownership(self).filter(is_of_topic);
         status.inherited_config = if let Some(former) = former {
             former.inherited_config.clone()
         } else if self.is_blocked_by(live, facts) {
             return self.keeping_status(RestoreAction::Release(Some(self.name_in_use())));
-        } else if self.spec.restore.is_some() {
+        } else if let Some(renamed) = facts.inheritance.other_owner(self).filter(is_of_topic) {
+            // A point of 0.4.0 has the keys only in the entry of their owner.
+            renamed.inherited_config.clone()
+        } else if self.spec.restore.is_some() || facts.restore.is_some() {
             self.unnamed_keys(live)
         } else {
             Vec::new()
@@ -266,18 +269,14 @@ impl KafkaTopic {
         if !inherited.is_empty() {
             let origin = if self.status.restore.is_some() {
                 "restored configs"
+            } else if self.status.inherited_from_link.is_some() {
+                "configs from a mirror link"
             } else {
-                "configs for the state that it holds"
+                "inherited configs"
             };
             verdict.message +=
                 &format!("; it keeps these {origin} until spec.config sets them: {}", inherited.join(", "));
         }
-    }
-
-    /// The config keys that keep their values, although the spec does not name them.
-    pub(super) fn inherited_keys(&self) -> impl Iterator<Item = &str> {
-        let keys = self.status.inherited_config.iter().map(String::as_str);
-        keys.filter(|key| !self.spec.config.contains_key(*key))
     }
 
     fn unnamed_keys(&self, live: &LiveTopic) -> Vec<String> {

@@ -24,6 +24,10 @@ pub struct Account {
     pub acls: Option<BTreeSet<Acl>>,
     /// The quotas of the user, for all client IDs together.
     pub quotas: BTreeMap<QuotaKind, f64>,
+    /// Those of the credentials that a restore has suspended. Setting the password puts one in force.
+    pub suspended_credentials: BTreeSet<ScramMechanism>,
+    /// Those of the ACLs that a restore has suspended. Creating one again puts it in force.
+    pub suspended_acls: BTreeSet<Acl>,
 }
 
 impl Account {
@@ -75,8 +79,13 @@ impl Changes {
             .collect()
     }
 
-    pub(super) fn change_acls(&mut self, live: &BTreeSet<Acl>, desired: &BTreeSet<Acl>) {
-        self.create_acls = desired.difference(live).cloned().collect();
+    pub(super) fn change_acls(
+        &mut self,
+        live: &BTreeSet<Acl>,
+        suspended: &BTreeSet<Acl>,
+        desired: &BTreeSet<Acl>,
+    ) {
+        self.create_acls = desired.difference(&(live - suspended)).cloned().collect();
         self.create_acls.sort_by_key(|acl| acl.permission != Permission::Deny);
         self.delete_acls = live.difference(desired).cloned().collect();
         self.delete_acls.sort_by_key(|acl| acl.permission == Permission::Deny);

@@ -25,6 +25,8 @@ pub struct ClusterFacts {
     pub registry: Option<UserRegistry>,
     /// The file from which a client reads the token of its ServiceAccount.
     pub token_file: String,
+    /// `None` unless the backup keeps the users' credentials.
+    pub secret_backup: Option<crate::secret_backup::SecretBackup>,
 }
 
 /// A schema registry, as its clients see it.
@@ -153,6 +155,7 @@ impl ClusterFacts {
             secret_names,
             registry: None,
             token_file: crate::service_accounts::POD_TOKEN_FILE.to_owned(),
+            secret_backup: None,
         }
     }
 

@@ -123,7 +123,11 @@ impl KafkaUser {
         let (rules, ungranted) = self.granted_rules(facts.grants);
         let ungranted = ungranted.or_else(|| self.quota_refusal(facts.grants));
         let mut certificates = self.unexpired_certificates(facts.now);
-        certificates.extend(self.restored_certificate(facts));
+        if let Some(restored) = self.restored_certificate(facts)
+            && certificates.iter().all(|known| known.serial_number != restored.serial_number)
+        {
+            certificates.push(restored);
+        }
         let credentials = match conflict.as_ref().filter(|_| foreign.contains(&UserPart::Credentials)) {
             Some(conflict) => Err(conflict.clone()),
             None => self.credentials(facts, certificates.clone()),
@@ -150,13 +154,15 @@ impl KafkaUser {
         let mut changes = Changes::default();
         if managed.contains(&UserPart::Credentials) && !blocked.contains(&UserPart::Credentials) {
             let desired = account::mechanism(&self.spec);
-            changes.set_credential =
-                desired.filter(|desired| account.credentials.get(desired) != Some(&ITERATIONS));
+            changes.set_credential = desired.filter(|desired| {
+                account.credentials.get(desired) != Some(&ITERATIONS)
+                    || account.suspended_credentials.contains(desired)
+            });
             changes.delete_credentials =
                 account.credentials.keys().copied().filter(|mechanism| Some(*mechanism) != desired).collect();
         }
         if let Some(live) = account.acls.as_ref().filter(|_| managed.contains(&UserPart::Acls)) {
-            changes.change_acls(live, &account::acls(&rules, &name));
+            changes.change_acls(live, &account.suspended_acls, &account::acls(&rules, &name));
         }
         if managed.contains(&UserPart::Quotas) {
             changes.change_quotas(&account.quotas, quotas.as_ref());

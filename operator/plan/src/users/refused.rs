@@ -72,6 +72,17 @@ impl RefusedList {
         true
     }
 
+    /// Adds the lines of another list that have a serial number which this one lacks.
+    pub fn merge(&mut self, other: &Self) {
+        for line in other.text.lines() {
+            let serials = Serial::parse_list(line).0;
+            if !serials.is_subset(&self.serials) {
+                self.push(line, None);
+                self.serials.extend(serials);
+            }
+        }
+    }
+
     /// Whether a tenant may get certificates that it could then revoke.
     pub(super) fn allows_issuing(&self, tenant: &str) -> bool {
         2 * self.bytes_of(tenant) <= self.free_bytes()

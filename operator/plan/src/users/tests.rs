@@ -177,7 +177,7 @@ impl World {
     }
 
     fn apply(&mut self, Plan { changes, secret, .. }: &Plan) {
-        let Account { credentials, acls, quotas } = &mut self.account;
+        let Account { credentials, acls, quotas, .. } = &mut self.account;
         if let Some(mechanism) = changes.set_credential {
             credentials.insert(mechanism, ITERATIONS);
             self.password = Some(secret.as_ref().unwrap().password().unwrap().to_owned());

@@ -17,7 +17,7 @@ use super::observe::{Observed, Resource};
 use super::reconcile::Next;
 use super::scale::{self, Scaled};
 use super::write::{merge, problem, remove, write, write_problem};
-use super::{Worker, backup, brokers, features, listeners, lost_volumes, roll, volumes};
+use super::{Worker, backup, brokers, features, listeners, lost_volumes, roll, secrets, volumes};
 use crate::catalog::Key;
 use crate::resources::kafka_clusters;
 
@@ -57,9 +57,18 @@ pub(super) async fn act<E: Env>(
     let Observed { mut facts, env, client, removable, problems: observed_problems } = observed;
     let brokers = client.as_ref();
 
-    // First, because no pod is created or restarted without its certificates.
-    let (has_written, listener_problems) = listeners::store(worker, key, &mut facts, listener_plan).await;
-    let plan = if has_written { plan::cluster::plan(&facts) } else { plan };
+    let restore_error = Box::pin(secrets::restore(worker, key, &mut facts, brokers)).await.err();
+    let has_restored = facts.secret_restore.is_some();
+    let listener_plan = if has_restored { plan::cluster::certificate_step(&facts) } else { listener_plan };
+
+    // Before the other objects, because no pod is created or restarted without its certificates.
+    let (has_written, mut listener_problems) = listeners::store(worker, key, &mut facts, listener_plan).await;
+    listener_problems.extend(restore_error.as_ref().and_then(secrets::stall));
+    let secret_backup = match restore_error {
+        Some(error) => Some(Err(error)),
+        None => Box::pin(secrets::save(worker, key, &facts, brokers)).await,
+    };
+    let plan = if has_written || has_restored { plan::cluster::plan(&facts) } else { plan };
 
     let expansions = plan::cluster::expansions(&facts, &[]);
     let cancelled = plan::cluster::cancelled_restart(&facts);
@@ -124,6 +133,7 @@ pub(super) async fn act<E: Env>(
             expansions: scaled.expansions,
             point_response,
             policy_violations,
+            secret_backup,
         },
         client,
         has_upgrade_turn: rolled.upgrades,

@@ -1,4 +1,4 @@
-//! `storage.autoReplace`: finds the local volumes of deleted Kubernetes Nodes, and takes the steps that `plan` decides.
+//! `storage.autoReplace`: finds the local volumes that are lost, and takes the steps that `plan` decides.
 
 use api::LostVolume;
 use client::Client;
@@ -18,32 +18,47 @@ use crate::catalog::Key;
 use crate::context::Context;
 use crate::resources::{for_kind, kafka_clusters};
 
-/// Fills in [`Facts::deleted_machines`], and returns the first failure. A volume that cannot be checked is not lost.
+/// Fills in [`Facts::deleted_machines`] and [`Facts::wiped_machines`], and returns the first failure. A volume that cannot be
+/// checked is not lost.
 pub(super) async fn observe<E: Env>(context: &Context<E>, facts: &mut Facts) -> Option<Problem> {
     let mut first = None;
+    let mut failed = |volume: &str, error| {
+        first.get_or_insert_with(|| unread(&format!("find the Node of PersistentVolume {volume}"), &error));
+    };
+
     for volume in plan::cluster::unschedulable_volumes(facts) {
         match deleted_machine(&context.kube, &volume).await {
             Ok(machine) => facts.deleted_machines.extend(machine.map(|machine| (volume, machine))),
-            Err(error) => {
-                let what =
-                    format!("storage.autoReplace failed to find the Node of PersistentVolume {volume}");
-                let mut problem = problem(&what, &error).concerning(Concern::Storage);
-                if matches!(&error, kube::Error::Api(status) if status.code == 403) {
-                    problem.message += ": set readNodes=true in the values of the operator's chart";
-                }
-                first.get_or_insert(problem);
-            }
+            Err(error) => failed(&volume, error),
+        }
+    }
+    for volume in plan::cluster::empty_volumes(facts) {
+        match machine(&context.kube, &volume).await {
+            Ok(machine) => facts.wiped_machines.extend(machine.map(|machine| (volume, machine.name))),
+            Err(error) => failed(&volume, error),
         }
     }
     first
 }
 
+fn unread(action: &str, error: &kube::Error) -> Problem {
+    let mut problem =
+        problem(&format!("storage.autoReplace failed to {action}"), error).concerning(Concern::Storage);
+    if matches!(error, kube::Error::Api(status) if status.code == 403) {
+        problem.message += ": set readNodes=true in the values of the operator's chart";
+    }
+    problem
+}
+
+/// The machine of a PersistentVolume, if that is local.
+async fn machine(kube: &kube::Client, volume: &str) -> kube::Result<Option<Machine>> {
+    let volume = Api::<PersistentVolume>::all(kube.clone()).get_opt(volume).await?;
+    Ok(volume.as_ref().and_then(Machine::from_volume))
+}
+
 /// The machine of a local PersistentVolume, if it has no Node.
 async fn deleted_machine(kube: &kube::Client, volume: &str) -> kube::Result<Option<String>> {
-    let volume = Api::<PersistentVolume>::all(kube.clone()).get_opt(volume).await?;
-    let Some(Machine { label, name }) = volume.as_ref().and_then(Machine::from_volume) else {
-        return Ok(None);
-    };
+    let Some(Machine { label, name }) = machine(kube, volume).await? else { return Ok(None) };
 
     let by_name = ListParams::default().fields(&format!("metadata.name={name}"));
     let by_label = label.map(|label| ListParams::default().labels(&format!("{label}={name}")));
@@ -68,10 +83,12 @@ pub(super) async fn replace<E: Env>(
     for step in plan::cluster::replacements(facts) {
         let result = match step {
             Replacement::Wait(problem) => Err(problem),
-            Replacement::DeletePvc { node_id, volume } => match may_start_empty(client, node_id).await {
-                Ok(proof) => delete_pvc(context, key, resource, facts, &volume, proof).await,
-                Err(refusal) => Err(unproven(&volume, &refusal)),
-            },
+            Replacement::DeletePvc { node_id, volume } => {
+                match may_delete(context, facts, client, node_id, &volume).await {
+                    Ok(proof) => delete_pvc(context, key, resource, facts, &volume, proof).await,
+                    Err(problem) => Err(problem),
+                }
+            }
             Replacement::DeletePod(pod) => delete(context, key, facts, &pod).await,
         };
         problems.extend(result.err().map(|problem| problem.concerning(Concern::Storage)));
@@ -79,10 +96,25 @@ pub(super) async fn replace<E: Env>(
     problems
 }
 
+/// Checks that other nodes have all of a node's data, and that its new volume has a Kubernetes node to go to.
+async fn may_delete<E: Env>(
+    context: &Context<E>,
+    facts: &Facts,
+    client: Option<&Client<E>>,
+    node_id: i32,
+    volume: &LostVolume,
+) -> Result<MayStartEmpty, Problem> {
+    let proof = may_start_empty(client, node_id).await.map_err(|refusal| unproven(volume, &refusal))?;
+
+    let machines = Api::<Node>::all(context.kube.clone()).list(&ListParams::default()).await;
+    let machines = machines.map_err(|error| unread("list the Nodes", &error))?;
+    plan::cluster::awaited_machine(facts, node_id, volume, &machines.items).map_or(Ok(proof), Err)
+}
+
 fn unproven(LostVolume { pvc, machine, .. }: &LostVolume, refusal: &gate::StopRefusal) -> Problem {
     let message = format!(
-        "PVC {pvc} is on the missing Kubernetes node {machine}, and is not replaced until other nodes have all of its \
-         data: {refusal}; see docs/operations/replace-a-volume.md"
+        "the volume of PVC {pvc} on Kubernetes node {machine} is lost, and is not replaced until other nodes have all of \
+         its data: {refusal}; see docs/operations/replace-a-volume.md"
     );
     Problem::stalled(Reason::VolumeLost, message)
 }
@@ -99,8 +131,8 @@ async fn delete_pvc<E: Env>(
     delete(context, key, facts, &ObjectId::new(Kind::PersistentVolumeClaim, pvc)).await?;
 
     let note = format!(
-        "storage.autoReplace deleted PVC {pvc} of the missing Kubernetes node {machine}; pod {pod} gets a new volume, \
-         and copies its data from the other nodes"
+        "storage.autoReplace deleted PVC {pvc}, whose volume on Kubernetes node {machine} is lost; pod {pod} gets a new \
+         volume, and copies its data from the other nodes"
     );
     context.events.warning(&resource.object, &kafka_clusters(), Reason::VolumeReplaced.as_str(), &note).await;
     Ok(())

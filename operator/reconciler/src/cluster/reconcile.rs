@@ -150,9 +150,11 @@ fn forget<E: Env>(worker: &Worker<E>, key: &Key) {
     worker.announcements.lock().remove(key);
     worker.brokers.forget(key);
     worker.identities.forget(key);
+    worker.context.secret_entries.forget(key);
     worker.monitor.forget(key);
 
     let clusters = &worker.context.clusters;
+    clusters.forget_unmanaged(key);
     if clusters.watch().borrow().clusters.contains_key(key) {
         clusters.update(|known| drop(known.clusters.remove(key)));
     }

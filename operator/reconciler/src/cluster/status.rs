@@ -56,6 +56,7 @@ pub(super) async fn report<E: Env>(
             plan::cluster::balanced_brokers(facts)
         },
         upgrading_to: is_upgrading.then(|| facts.image()),
+        unmanaged: worker.context.clusters.unmanaged(key, status.unmanaged.clone()),
         ..status
     };
     write_status(worker, key, resource, &status).await?;

@@ -41,6 +41,12 @@ pub(super) async fn reach<E: Env>(
     let connect = read_connect(context, key, has_deletions).await?;
     check_mode(context, &connect)?;
 
+    let cluster =
+        Key { namespace: connect.cluster_namespace().to_owned(), name: connect.spec.cluster.clone() };
+    if context.clusters.get(&cluster).is_some_and(|cluster| cluster.is_stopped()) {
+        return Err(ConnectorError::ClusterStopped(cluster.name));
+    }
+
     let api: Api<Pod> = Api::namespaced(context.kube.clone(), &key.namespace);
     let listed = api.list(&ListParams::default().labels(&connect.selector())).await;
     let mut pods = listed.map_err(|error| unreadable("their pods", &error))?.items;

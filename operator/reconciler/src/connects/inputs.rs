@@ -28,7 +28,9 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
     let cluster = cluster.ok_or_else(|| connect.without_brokers(ClusterAvailability::Missing))?;
     connect.check_grant(&cluster.grants)?;
     connect.check_mode(&cluster.grants)?;
-    cluster.grants.recovery.check_workers(connect.cluster_namespace(), &connect.spec.cluster)?;
+    if !cluster.is_stopped() {
+        cluster.grants.recovery.check_workers(connect.cluster_namespace(), &connect.spec.cluster)?;
+    }
 
     let is_external = cluster.grants.external.is_some();
     if is_external && cluster.client.is_none() {

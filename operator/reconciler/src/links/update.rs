@@ -128,6 +128,13 @@ async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Lin
     let unreachable =
         failure.and_then(|(address, cause)| link.unreachable_worker(report.as_ref(), address, &cause));
     let problem = failover_problem.filter(matters).or(problem).or(unreachable);
+
+    // Only what needs a person matters more than a stop.
+    let is_stopped =
+        |side| sides::cluster(context, resource, side).is_some_and(|cluster| cluster.is_stopped());
+    let is_stalled = problem.as_ref().is_some_and(|verdict| verdict.health == Health::Stalled);
+    let problem = link.stopped_with_clusters(is_stopped).filter(|_| !is_stalled).or(problem);
+
     let observed =
         Observed { report: report.as_ref(), stored: stored.as_ref(), has_workers, problem: problem.as_ref() };
     Some(link.outcome(&observed, context.timestamp()))

@@ -122,7 +122,9 @@ where
     let inheritance = owners::inheritance::<E, Object<K>>(cluster.filter(|_| may_inherit)).await;
     let knows_owners = inheritance.is_some();
     let inheritance = &inheritance.unwrap_or_default();
-    let wait = |resource: &Resource<K>| cluster?.grants.recovery.wait(resource.object.spec.cluster());
+    // A stopped cluster makes no progress with its restore or its bucket.
+    let running = cluster.filter(|cluster| !cluster.is_stopped());
+    let wait = |resource: &Resource<K>| running?.grants.recovery.wait(resource.object.spec.cluster());
     let denial = |resource: &Resource<K>| K::denial(&resource.object, &cluster?.grants);
 
     let mut reports = vec![];

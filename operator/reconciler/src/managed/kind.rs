@@ -5,6 +5,8 @@ use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::UnmanagedStatus;
+use client::{Client, ClientError};
 use env::Env;
 use kube::api::ApiResource;
 use plan::cluster::Outage;
@@ -48,6 +50,8 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
     const FINALIZER: &str;
     /// The annotation, under `ottla.dev/`, with which a resource requests an action.
     const REQUEST_ANNOTATION: Option<&str> = None;
+    /// Whether the kind has [`Self::count_unmanaged`].
+    const COUNTS_UNMANAGED: bool = false;
 
     /// The kind, for the Kubernetes client.
     fn api_resource() -> ApiResource {
@@ -99,6 +103,14 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
         listed: &Listed,
         items: Vec<Item<Self>>,
     ) -> Outcomes<Self>;
+
+    /// Counts what Kafka has of this kind, and none of a cluster's `resources` declares.
+    async fn count_unmanaged<E: Env>(
+        _client: &Client<E>,
+        _resources: &[Arc<Resource<Self>>],
+    ) -> Result<UnmanagedStatus, ClientError> {
+        Ok(UnmanagedStatus::default())
+    }
 
     /// Records what the resources of one cluster own, for its backup.
     async fn record_owners<E: Env>(

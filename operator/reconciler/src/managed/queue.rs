@@ -436,6 +436,8 @@ fn state<K: Kind>(resource: &Resource<K>) -> State {
         State::Stalled
     } else if is("Reconciling") {
         State::Reconciling
+    } else if resource.object.is_suspended() {
+        State::Inactive
     } else if is("Ready") {
         State::Ready
     } else if ["Paused", "Promoted", "FailedOver"].into_iter().any(is) {

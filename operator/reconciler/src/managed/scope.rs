@@ -88,7 +88,7 @@ async fn is_bulk_deletion<E: Env, K: InKafka>(
 }
 
 /// The same for a cluster, whatever the state of its resources.
-pub(super) async fn is_deleted_in_bulk<E: Env, K: InKafka>(
+pub(crate) async fn is_deleted_in_bulk<E: Env, K: InKafka>(
     context: &Context<E>,
     key: &catalog::Key,
 ) -> kube::Result<(bool, Option<Timestamp>)> {

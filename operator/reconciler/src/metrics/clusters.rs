@@ -37,6 +37,7 @@ pub(super) struct ClusterSeries {
     stale_signing_keys: Gauges,
     failed_volumes: Gauges,
     lost_volumes: Gauges,
+    unmanaged: Gauges,
     exported: Mutex<HashMap<Key, Vec<(Gauges, SharedLabels)>>>,
 }
 
@@ -76,6 +77,7 @@ impl ClusterSeries {
                 "cluster_lost_volume",
                 "1 for each local volume that waits for its replacement",
             ),
+            unmanaged: gauges("cluster_unmanaged", "What is in Kafka, and in no resource"),
             exported: Mutex::default(),
         }
     }
@@ -127,6 +129,18 @@ impl ClusterSeries {
             );
         }
 
+        let unmanaged = status.unmanaged.clone().unwrap_or_default();
+        for (kind, found) in [
+            ("topics", unmanaged.topics),
+            ("users", unmanaged.users),
+            ("acls", unmanaged.acls),
+            ("suspendedUsers", unmanaged.suspended_users),
+        ] {
+            if let Some(found) = found {
+                export(&self.unmanaged, &[("kind", kind)], found.count.into());
+            }
+        }
+
         for listener in &status.listeners {
             if let Some(Ok(time)) =
                 listener.certificate_not_after.as_deref().map(str::parse::<jiff::Timestamp>)
@@ -159,6 +173,7 @@ mod tests {
             "pools": [{"name": "a", "replicas": 3, "ready": 2}, {"name": "b", "replicas": 1, "ready": 1}],
             "plan": {"hash": "1", "restarts": [{"pod": "main-a-0", "reasons": []}]},
             "listeners": [{"name": "apps", "bootstrap": "", "certificateNotAfter": "1970-01-02T00:00:00Z"}],
+            "unmanaged": {"topics": {"count": 2}},
         });
         serde_json::from_value(status).unwrap()
     }
@@ -177,11 +192,13 @@ mod tests {
             "cluster_ready_nodes{@} 3",
             "cluster_pending_restarts{@} 1",
             "cluster_pending_reassignments{@} 0",
+            r#"cluster_unmanaged{@,kind="topics"} 2"#,
             r#"listener_certificate_expiration_timestamp_seconds{@,listener="apps"} 86400"#,
         ] {
             assert!(text.contains(&format!("ottla_operator_{line}\n")), "{line} is not in\n{text}");
         }
 
+        assert!(!text.contains(r#"kind="acls""#), "what was not checked is not zero: {text}");
         assert!(!text.contains("Starting"), "{text}");
         metrics.forget(&key);
         assert!(!metrics.text().contains("shop"));

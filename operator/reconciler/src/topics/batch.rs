@@ -7,12 +7,14 @@ use admin::clients::Clients;
 use client::{AttributedTopic, Client, ClientError, call_separately};
 use env::Env;
 use plan::managed::{ResourceEvent, Verdict};
+use plan::topics::inherited::Recorded;
 use plan::topics::policies::Policies;
 use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
 use plan::{Health, Reason};
 
+use super::inherited::{self, Origins};
 use super::kafka::{self, Described, Found, TopicError};
-use super::{Topics, copies, external, policies, protection, restore, retention_holds};
+use super::{Topics, copies, external, policies, previous, protection, restore, retention_holds};
 use crate::catalog::Key;
 use crate::context::Context;
 use crate::managed::{self, Batch, Requeue, add_finalizer, concurrently};
@@ -88,6 +90,7 @@ fn deleted(resource: Arc<Resource>, clients: &Clients) -> Report {
 pub(super) async fn reconcile<E: Env>(
     batch: &Batch<'_, E>,
     mut resources: Vec<Arc<Resource>>,
+    recorded: &Recorded,
     reports: &mut Vec<Report>,
 ) {
     let context = batch.context;
@@ -107,7 +110,11 @@ pub(super) async fn reconcile<E: Env>(
 
     // After the configs: a link marks or records a copy before it sets any.
     let existing = found.keys().map(String::as_str).collect();
-    let mut copies = match copies::find(batch, &cluster, &existing).await {
+    let unfamiliar = resources.iter().filter_map(|resource| {
+        let (name, found) = found.get_key_value(resource.object.topic_name())?;
+        resource.object.needs_origin(&found.live, recorded).then_some(name.as_str())
+    });
+    let mut copies = match copies::find(batch, &cluster, &existing, unfamiliar.collect()).await {
         Ok(copies) => copies,
         Err(error) => return reports.extend(Report::unreachable(resources, &error)),
     };
@@ -124,10 +131,15 @@ pub(super) async fn reconcile<E: Env>(
     for (name, found) in &mut found {
         found.live.copy_of = copies.found.remove(name);
     }
+    if let Err(error) = inherited::reread_former_copies(batch, &resources, &copies.ended, &mut found).await {
+        return reports.extend(Report::unreachable(resources, &error));
+    }
+    let origins = Origins { recorded: Some(recorded), ended: copies.ended };
 
     let all = resources.clone();
     let state_topics = protection::retain_harmless(batch, &mut resources, &found, reports).await;
-    let resources = restore::reconcile(batch, resources, &found, reports).await;
+    let resources = restore::reconcile(batch, resources, &found, &origins, reports).await;
+    let resources = previous::reconcile(batch, resources, &found, reports).await;
     let resources = retention_holds::record(batch, resources, &found, reports).await;
 
     let mut tasks = Vec::new();
@@ -410,6 +422,7 @@ fn report_found<E: Env>(
 
     let mut verdict = verdict.unwrap_or_else(topics::ready);
     resource.object.explain_restore(&mut verdict);
+    resource.object.explain_previous_topic(&mut verdict);
     resource.object.explain_retention_hold(&mut verdict);
     let replicas = found.live.topic.replication_factor.and_then(|count| usize::try_from(count).ok());
     let risks = topics::risks(replicas.unwrap_or(0), batch.cluster.grants.broker_count, &found.risk_configs);

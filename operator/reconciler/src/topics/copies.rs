@@ -13,11 +13,13 @@ use crate::links::Links;
 use crate::managed::{Batch, Kind, Resource, visible};
 use crate::resources::RawResource;
 
-/// The copies among the named topics of the cluster `key`.
+/// The present and former copies among the named topics of the cluster `key`. Nothing says yet what those in `unfamiliar`
+/// have inherited.
 pub(super) async fn find<E: Env>(
     batch: &Batch<'_, E>,
     key: &Key,
     names: &BTreeSet<&str>,
+    unfamiliar: BTreeSet<&str>,
 ) -> Result<Copies, client::ClientError> {
     let traces = Traces::read(batch.client, names).await?;
     let mut links: Vec<KafkaMirrorLink> = Vec::new();
@@ -47,5 +49,11 @@ pub(super) async fn find<E: Env>(
     let target = Some((key.namespace.as_str(), key.name.as_str()));
     let links: Vec<&KafkaMirrorLink> =
         links.iter().filter(|link| link.cluster_of(Side::Target) == target).collect();
-    Ok(traces.copies(batch.client, &links, &batch.cluster.grants).await)
+    let mut copies = traces.copies(batch.client, &links, &batch.cluster.grants).await;
+
+    // The login of an external cluster may not read the origins of other links.
+    if batch.cluster.grants.external.is_none() {
+        traces.add_unlinked(batch.client, unfamiliar, &mut copies).await;
+    }
+    Ok(copies)
 }

@@ -63,8 +63,8 @@ pub(super) async fn moved_statuses<E: Env>(
         resources.iter().map(|resource| resource.object.topic_name().to_owned()).collect();
     let read = async {
         let found = kafka::describe(batch.client, &names).await?.found;
-        let copies =
-            copies::find(batch, &first.cluster(), &found.keys().map(String::as_str).collect()).await?;
+        let existing = found.keys().map(String::as_str).collect();
+        let copies = copies::find(batch, &first.cluster(), &existing, /* unfamiliar */ [].into()).await?;
         Ok::<_, ClientError>((found, copies))
     };
     let read = read.await;

@@ -10,9 +10,10 @@ use env::Env;
 use model::Instant;
 use plan::managed::Verdict;
 use plan::topics::restore::{RestoreAction, RestoreFacts, RestorePlan, fault_verdict};
-use plan::topics::{LiveTopic, Topic};
+use plan::topics::{LiveTopic, Tiering, Topic};
 use plan::{Health, Reason};
 
+use super::inherited::Origins;
 use super::kafka::{self, Found};
 use super::{Topics, policies};
 use crate::managed::{self, Batch, Requeue, add_finalizer, publish_event, set_status};
@@ -25,15 +26,28 @@ const POLL: Requeue = Requeue::After(Duration::from_secs(2));
 /// How long a batch sends new requests. Each reads all recovery points, and the cluster's other topics wait meanwhile.
 const REQUESTING_MAX: Duration = Duration::from_secs(5);
 
-/// Takes the next step of each restore. Returns the resources that continue as usual, and reports the others.
+/// Takes the next step of each restore. Returns the resources that continue as usual, with their inherited configs, and
+/// reports the others.
 pub(super) async fn reconcile<E: Env>(
     batch: &Batch<'_, E>,
     mut resources: Vec<Arc<Resource>>,
     found: &BTreeMap<String, Found>,
+    origins: &Origins<'_>,
     reports: &mut Vec<Report>,
 ) -> Vec<Arc<Resource>> {
     let live = |resource: &Resource| found.get(resource.object.topic_name()).map(|found| &found.live);
-    let needs_restores = |resource: &Resource| resource.object.needs_live_restore(live(resource));
+    let grants = &batch.cluster.grants;
+    let can_restore = grants.external.is_none() && grants.tiering != Tiering::NoBucket;
+
+    // A command or an earlier resource may have restored a topic that is new to this resource.
+    let is_unfamiliar = |resource: &Resource| {
+        live(resource)
+            .zip(origins.recorded)
+            .is_some_and(|(live, recorded)| resource.object.needs_origin(live, recorded))
+    };
+    let needs_restores = |resource: &Resource| {
+        resource.object.needs_live_restore(live(resource)) || can_restore && is_unfamiliar(resource)
+    };
 
     // The restores are read after the topics, so that every restored topic has its entry.
     let mut restores = Vec::new();
@@ -50,7 +64,13 @@ pub(super) async fn reconcile<E: Env>(
     let deadline = batch.context.env.now() + REQUESTING_MAX;
     let mut others = Vec::new();
     for resource in resources {
-        let plan = plan(batch, &resource, live(&resource), &restores);
+        let mut plan = plan(batch, &resource, live(&resource), &restores);
+        if let (RestoreAction::Continue(_), Some(recorded)) = (&plan.action, origins.recorded) {
+            let ended = origins.ended.get(resource.object.topic_name()).map(String::as_str);
+            plan.status =
+                resource.object.with_inherited_configs(plan.status, live(&resource), ended, recorded);
+        }
+
         match act(batch, resource, plan, deadline).await {
             Ok(resource) => others.push(resource),
             Err(report) => reports.push(*report),
@@ -77,7 +97,7 @@ pub(super) async fn abandon<E: Env>(
     };
 
     // The next reconciliation applies the deletion policy to a topic whose restore has ended meanwhile.
-    let restored = reconcile(batch, resources, &found, reports).await;
+    let restored = reconcile(batch, resources, &found, &Origins::default(), reports).await;
     reports.extend(restored.into_iter().map(|resource| Report::unchanged(resource, POLL)));
 }
 

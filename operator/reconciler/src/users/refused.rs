@@ -28,7 +28,7 @@ fn list(config_map: Option<&ConfigMap>) -> &str {
 }
 
 /// The certificates that a cluster refuses.
-pub(super) async fn read<E: Env>(context: &Context<E>, cluster: &Key) -> kube::Result<RefusedList> {
+pub(crate) async fn read<E: Env>(context: &Context<E>, cluster: &Key) -> kube::Result<RefusedList> {
     let found = config_maps(context, cluster).get_opt(&refused_certificates(&cluster.name)).await?;
     Ok(RefusedList::parse(list(found.as_ref()), context.timestamp()))
 }
@@ -68,7 +68,7 @@ pub(super) async fn revoke<E: Env>(context: &Context<E>, reports: &mut [Report])
     }
 }
 
-fn revoked(report: &Report) -> impl Iterator<Item = &IssuedCertificate> {
+pub(super) fn revoked(report: &Report) -> impl Iterator<Item = &IssuedCertificate> {
     report.observed.iter().flat_map(|record| &record.certificates).filter(|one| one.revoking)
 }
 
@@ -78,21 +78,40 @@ async fn write<E: Env>(
     cluster: &Key,
     reports: &[&mut Report],
 ) -> kube::Result<Vec<bool>> {
+    let mut added = Vec::new();
+    let add_all = |refused: &mut RefusedList| {
+        for report in reports {
+            let principal = report.resource.object.principal_name();
+            let tenant = report.resource.object.tenant();
+            added.push(revoked(report).all(|certificate| refused.add(&principal, tenant, certificate)));
+        }
+    };
+    update(context, cluster, add_all).await?;
+    Ok(added)
+}
+
+/// Adds the certificates of a saved list to those that a cluster refuses.
+pub(crate) async fn merge<E: Env>(context: &Context<E>, cluster: &Key, saved: &str) -> kube::Result<()> {
+    let saved = RefusedList::parse(saved, context.timestamp());
+    update(context, cluster, |refused| refused.merge(&saved)).await
+}
+
+/// Changes the list, unless another writer does so meanwhile.
+async fn update<E: Env>(
+    context: &Context<E>,
+    cluster: &Key,
+    change: impl FnOnce(&mut RefusedList),
+) -> kube::Result<()> {
     let api = config_maps(context, cluster);
     let name = refused_certificates(&cluster.name);
     let live = api.get_opt(&name).await?;
     let mut refused = RefusedList::parse(list(live.as_ref()), context.timestamp());
-    let mut added = Vec::new();
-    for report in reports {
-        let principal = report.resource.object.principal_name();
-        let tenant = report.resource.object.tenant();
-        added.push(revoked(report).all(|certificate| refused.add(&principal, tenant, certificate)));
-    }
+    change(&mut refused);
 
     let field_manager = Some(FIELD_MANAGER.to_owned());
     let settings = context.clusters.workload_settings(cluster);
     match live {
-        Some(live) if list(Some(&live)) == refused.text() => {}
+        _ if list(live.as_ref()) == refused.text() => {}
         Some(live) => {
             let version = live.metadata.resource_version;
             let patch =
@@ -110,5 +129,5 @@ async fn write<E: Env>(
             api.create(&PostParams { field_manager, ..PostParams::default() }, &created).await?;
         }
     }
-    Ok(added)
+    Ok(())
 }

@@ -9,7 +9,7 @@ use plan::managed::ResourceEvent;
 use plan::security_names::clients_ca;
 
 use super::seal::Sealer;
-use super::{Report, Resource, kafka_failed, refused};
+use super::{Report, Resource, kafka_failed, refused, saved};
 use crate::apply::objects;
 use crate::context::Context;
 use crate::managed::{Batch, Requeue, concurrently, visible};
@@ -20,7 +20,7 @@ pub(super) async fn delete<E: Env>(batch: &Batch<'_, E>, mut resources: Vec<Arc<
     let (sealer, mut reports) = Sealer::new(batch.context, &mut resources).await;
     let deletions = resources.into_iter().map(|resource| delete_one(batch, resource));
     reports.extend(concurrently(deletions.collect()).await);
-    refused::revoke(batch.context, &mut reports).await;
+    saved::revoke(batch, &mut reports).await;
     sealer.invalidate(batch.context, &mut reports).await;
     for report in reports.iter_mut().filter(|report| report.is_released) {
         report.observed = Some(KafkaUserStatus::default());
@@ -41,6 +41,7 @@ async fn delete_one<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>) -> Re
         Err(error) => (user.status.managed.clone(), kafka_failed(batch, Arc::clone(&resource), &error)),
     };
     report.observed = Some(user.revoked(remaining, batch.context.timestamp()));
+    saved::withdraw(batch, &mut report).await;
     report
 }
 

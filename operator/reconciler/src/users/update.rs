@@ -9,12 +9,13 @@ use env::Env;
 use parking_lot::Mutex;
 use plan::Health;
 use plan::Reason;
-use plan::managed::Verdict;
+use plan::managed::{ResourceEvent, Verdict};
+use plan::recovery::owner_entry;
 use plan::users::refused::RefusedList;
 use plan::users::{Account, Facts, KafkaUser, Plan, Secret, UserCounts};
 
 use super::seal::Sealer;
-use super::{Report, Resource, catalog_failed, kafka_failed, refused, secrets};
+use super::{Report, Resource, catalog_failed, kafka_failed, refused, saved, secrets};
 use crate::managed::{Batch, Requeue, add_finalizer, concurrently, set_status};
 use crate::secret_access::BatchRules;
 
@@ -78,7 +79,7 @@ pub(super) async fn reconcile<E: Env>(
 
     let groups = others.into_iter().map(|rivals| shared.reconcile_rivals(rivals));
     reports.extend(concurrently(groups.collect()).await.into_iter().flatten());
-    refused::revoke(batch.context, &mut reports).await;
+    saved::revoke(batch, &mut reports).await;
     shared.sealer.seal_reports(&mut reports);
     reports
 }
@@ -130,12 +131,23 @@ impl<E: Env> Shared<'_, E> {
                 return Ok(Report::with_verdict(resource, verdict, Requeue::Failed));
             }
         };
+
+        let saved = if live.is_some() { Ok(None) } else { saved::read(self.batch, &resource).await };
+        let restored = match saved {
+            Ok(saved) => saved.map(|saved| saved.restore(user)),
+            Err(verdict) => return Ok(Report::with_verdict(resource, verdict, Requeue::Failed)),
+        };
+        let (user, secret) = match &restored {
+            Some((user, secret)) => (user, Some(secret)),
+            None => (user, live.as_ref()),
+        };
+
         let facts = Facts {
             uid: &resource.uid,
             cluster: &cluster.users,
             grants: &cluster.grants,
             account: &account,
-            secret: live.as_ref(),
+            secret,
             password_secret: password_secret.as_ref(),
             secret_rules: &secret_rules,
             refused: &self.refused,
@@ -143,7 +155,12 @@ impl<E: Env> Shared<'_, E> {
         };
         let plan = user.plan_with(&facts, self.batch.inheritance);
         match plan.and_then(|plan| self.admit(user, &account).map(|()| plan)) {
-            Ok(plan) => self.execute(resource, plan, live.as_ref()).await,
+            Ok(mut plan) => {
+                if let Some((_, saved)) = &restored {
+                    note_restore(&mut plan, saved);
+                }
+                self.execute(resource, plan, live.as_ref()).await
+            }
             Err(verdict) => Ok(report(resource, verdict)),
         }
     }
@@ -173,6 +190,11 @@ impl<E: Env> Shared<'_, E> {
         let resource = add_finalizer(context, Arc::clone(&before)).await?;
         let resource = set_status(context, resource, &plan.claim).await?;
 
+        let is_new_claim = !before.object.is_ready() || plan.claim.managed != before.object.status.managed;
+        if is_new_claim {
+            self.record_owner(&resource).await;
+        }
+
         let mut version = None;
         if let Some(desired) = &plan.secret {
             match secrets::write(context, &resource, desired, live).await {
@@ -195,8 +217,36 @@ impl<E: Env> Shared<'_, E> {
         if plan.event.as_ref().is_some_and(|event| event.reason == Reason::Drift) {
             context.metrics.user_drifted();
         }
-        let observed = Some(plan.record(version.as_deref()));
-        Ok(Report { observed, event: plan.event, ..report(resource, plan.verdict) })
+
+        let record = plan.record(version.as_deref());
+        let is_saved = saved::save(self.batch, &resource, plan.secret.as_ref(), &record).await.is_ok();
+        let mut report =
+            Report { observed: Some(record), event: plan.event, ..report(resource, plan.verdict) };
+        if !is_saved {
+            report.requeue = Requeue::Failed;
+        }
+        Ok(report)
+    }
+
+    /// Records the owner before the user gets any access, so that no recovery point has one without the other. That also
+    /// ends the suspension of a restored certificate. After a failure, the periodic comparison of the owners does it.
+    async fn record_owner(&self, resource: &Resource) {
+        let Some(entry) = owner_entry(&self.batch.cluster.grants.recovery, &resource.object) else { return };
+        if let Err(error) = self.batch.client.alter_resource_owners(&[entry]).await {
+            tracing::info!(%resource, %error, "failed to record a user's owner for the backup; retrying");
+        }
+    }
+}
+
+/// Says so if a plan keeps the password or certificate from the backup.
+fn note_restore(plan: &mut Plan, saved: &Secret) {
+    let is_kept = |secret: &Secret| saved.data.iter().all(|(key, value)| secret.data.get(key) == Some(value));
+    if plan.secret.as_ref().is_some_and(is_kept) {
+        let note = format!(
+            "the user has its credentials from before the cluster was rebuilt; for new ones, set the annotation {}",
+            plan::users::RENEW_CREDENTIALS
+        );
+        plan.event = Some(ResourceEvent { is_warning: false, reason: Reason::CredentialsRestored, note });
     }
 }
 
@@ -209,7 +259,7 @@ fn forget_new_certificate(claim: &mut KafkaUserStatus, before: &KafkaUserStatus)
 /// No watch reports the changes of Kafka and of Secrets that end a problem, so it is checked again soon.
 fn report(resource: Arc<Resource>, verdict: Verdict) -> Report {
     let requeue = match verdict.health {
-        Health::Ready => Requeue::Settled,
+        Health::Ready | Health::Suspended => Requeue::Settled,
         Health::Reconciling => Requeue::InProgress,
         Health::Stalled => Requeue::Blocked,
     };

@@ -158,6 +158,18 @@ const CLUSTER: &[Rule] = &[
         "acknowledged writes are lost if all replicas lose power",
     ),
     rule(
+        &["remoteStorage.secretBackupKey"],
+        Removed,
+        BackupReduced,
+        "CAs, passwords and revocations are no longer saved; after a rebuild, every client needs new ones",
+    ),
+    rule(
+        &["remoteStorage.secretBackupKey"],
+        Set,
+        Changed,
+        "CAs and passwords are saved with this key, which a rebuild needs",
+    ),
+    rule(
         &["remoteStorage.backup"],
         Was("true"),
         BackupReduced,

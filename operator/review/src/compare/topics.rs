@@ -19,7 +19,8 @@ pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
             "adopts the topic if it exists: the configs of the spec are set, and its others are kept";
         lines.add(Reason::DependsOnLiveState, "spec.adopt", message);
     } else if resource.spec.adopt {
-        let message = "adopts the topic if it exists: configs that the spec lacks are reset, which can shorten its retention";
+        let message = "adopts the topic if it exists: configs that the spec lacks are reset, which can shorten its retention; \
+                       those from a restore or a link are kept";
         lines.add(Reason::DependsOnLiveState, "spec.adopt", message);
     } else if resource.spec.restore.is_some() {
         lines.add(

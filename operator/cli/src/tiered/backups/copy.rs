@@ -6,12 +6,13 @@
 //! 1. Select the source's points.
 //! 2. Claim the target, which stops any earlier run.
 //! 3. Copy each point, the newest first.
-//! 4. Add the pins of the points that the copy has.
+//! 4. Add the pins of the points that the copy has, and copy the operator's secrets.
 //! 5. Prune the copy, if that was requested and nothing has failed.
 
 mod claim;
 mod pins;
 mod prune;
+mod secrets;
 mod target;
 #[cfg(test)]
 mod tests;
@@ -135,6 +136,7 @@ async fn copy(
     let target = claim::claim(source, bucket, run_id).await?;
     report.points = copy_points(source, &target, options, selected).await?;
     report.problems.extend(pins::update(&target, &source_pins, &options.unpin, options.existing()).await?);
+    secrets::update(source, &target).await?;
 
     let Some(age) = options.prune_older_than else { return Ok(report) };
     if !report.is_whole() {

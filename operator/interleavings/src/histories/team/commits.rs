@@ -56,6 +56,13 @@ impl Team {
         self.say(format!("kubectl create secret generic {BUCKET_SECRET} --from-env-file bucket.env"));
         let data = json!({"AWS_ACCESS_KEY_ID": "a2V5", "AWS_SECRET_ACCESS_KEY": "c2VjcmV0"});
         self.harness.create(SECRET, BUCKET_SECRET, json!({"data": data}));
+        self.create_backup_key(manifests::BACKUP_KEY);
+    }
+
+    /// `key` is in base64.
+    pub(super) fn create_backup_key(&self, key: &str) {
+        self.say(format!("kubectl create secret generic {} --from-file key", manifests::BACKUP_KEY_SECRET));
+        self.harness.create(SECRET, manifests::BACKUP_KEY_SECRET, json!({"data": {"key": key}}));
     }
 
     /// Adds a topic or a user. A topic that exists is adopted, with the partitions that it has.

@@ -86,28 +86,11 @@ impl Team {
                 remedy_count += 1;
                 waits_since = self.now();
             } else if self.now() > waits_since + SETTLE_TIME_MAX {
-                self.note_inherited_policy().await;
                 let message = self.describe_unsettled();
                 self.ledger().report(Symptom::Unsettled, message);
             }
         }
         None
-    }
-
-    /// No status shows a policy that only the brokers have.
-    async fn note_inherited_policy(&self) -> Option<()> {
-        self.git
-            .find(&Resource::Cluster(Site::Main))
-            .filter(|main| main["spec"]["topicPolicies"].is_null())?;
-
-        let client = self.client(Site::Main)?;
-        let described = client
-            .describe_configs(&[ConfigResource::broker(None)], None, /* with_documentation */ false)
-            .await;
-        let mut defaults = described.into_iter().flat_map(|(_, entries)| entries.unwrap_or_default());
-        defaults.find(|entry| entry.name == "ottla.topic.policies" && entry.value.is_some())?;
-        self.ledger().note(Circumstance::InheritedPolicy);
-        Some(())
     }
 
     /// The resources that are being deleted, or whose status does not say that they match Git.
@@ -299,6 +282,15 @@ impl Team {
     }
 
     async fn remove_policy(&mut self, site: Site) -> Option<()> {
+        const KEY: &str = "ottla.topic.policies";
+        let command = format!("configs delete broker default {KEY}");
+        if self.live(&Resource::Cluster(site)).is_some_and(|cluster| messages(&cluster).contains(&command)) {
+            self.say_ottla(site, &command);
+            let removal = [(KEY.to_owned(), None)].into();
+            return self
+                .note_response(self.client(site)?.set_configs(ConfigResource::broker(None), &removal).await);
+        }
+
         let patch = json!({"spec": {"topicPolicies": null}});
         self.commit(self.git.patched(&Resource::Cluster(site), &patch)?).await
     }

@@ -1,5 +1,7 @@
 //! Scripted steps after which the statuses are checked in detail, which the ledger does not do.
 
+mod rebuilds;
+
 use serde_json::json;
 
 use super::*;
@@ -50,6 +52,15 @@ impl Team {
         self.topic()
     }
 
+    /// The keys that are set on the topic itself.
+    async fn own_configs(&self, site: Site) -> Vec<String> {
+        let client = self.client(site).unwrap();
+        let topic = [client::ConfigResource::topic(TOPIC)];
+        let (_, entries) =
+            client.describe_configs(&topic, None, /* with_documentation */ false).await.remove(0);
+        entries.unwrap().into_iter().filter(|entry| entry.source.is_own()).map(|entry| entry.name).collect()
+    }
+
     fn pod_uid(&self) -> Value {
         self.harness.get(POD, &Site::Main.first_pod()).unwrap()["metadata"]["uid"].clone()
     }
@@ -83,6 +94,111 @@ fn a_rebuilt_topic_shows_its_hold_until_a_field_in_git_ends_it() {
             "{released}"
         );
         assert_eq!(team.pod_uid(), pod_uid);
+    });
+}
+
+#[test]
+fn restored_configs_outlive_a_rename_and_a_rebuild_until_git_has_named_them() {
+    with_team(UNLIMITED, async |team| {
+        let at = TopicAt::new(Site::Main, TOPIC);
+        let resource = Resource::Topic(at.clone());
+        let is_applied = |topic: &Value| {
+            is_true(topic, "Ready") && topic["status"]["appliedGeneration"] == topic["metadata"]["generation"]
+        };
+        team.roll_back(TOPIC, Pick::Latest).await.unwrap();
+
+        team.alter_configs(&at, &[("segment.ms".to_owned(), Some("600000".to_owned()))]).await.unwrap();
+        team.rename(&resource).await.unwrap();
+        let renamed = team.await_topic(is_applied).await;
+        assert_eq!(renamed["status"]["inheritedConfig"], json!(["retention.ms"]), "{renamed}");
+        assert_eq!(team.own_configs(Site::Main).await, ["retention.ms"]);
+
+        team.sleep(30 * SECOND).await;
+        team.audit().await;
+        team.lose_cluster(Site::Main).await.unwrap();
+        team.rename(&resource).await.unwrap();
+        team.recover(Pick::Latest, /* cleans_up */ true).await.unwrap();
+        team.await_topic(is_applied).await;
+        assert_eq!(team.own_configs(Site::Main).await, ["retention.ms"]);
+
+        for retention in [json!(UNLIMITED), Value::Null] {
+            let patch = json!({"spec": {"config": {"retention.ms": retention}}});
+            team.edit(team.git.patched(&resource, &patch).unwrap()).await.unwrap();
+            team.await_topic(is_applied).await;
+        }
+        assert_eq!(team.own_configs(Site::Main).await, [""; 0]);
+    });
+}
+
+#[test]
+fn a_copy_that_is_declared_after_its_promotion_keeps_its_configs_without_a_bucket() {
+    with_team(UNLIMITED, async |team| {
+        let standby = crate::histories::manifests::cluster(Site::Standby, 1, SHORT_RETENTION);
+        team.commit(team.git.with(standby)).await.unwrap();
+        assert!(team.wait_until(120 * SECOND, |team| team.cluster_has(Site::Standby, "Ready")).await);
+        team.create_link(None).await.unwrap();
+        team.sleep(20 * SECOND).await;
+        team.audit().await;
+        team.promote(/* is_reverted */ false).await.unwrap();
+        team.audit().await;
+
+        let at = TopicAt::new(Site::Standby, TOPIC);
+        let resource = Resource::Topic(at.clone());
+        let is_ready = |team: &Team| team.live(&resource).is_some_and(|topic| is_true(&topic, "Ready"));
+        team.add(&resource, &json!({})).await.unwrap();
+        assert!(team.wait_until(60 * SECOND, is_ready).await);
+
+        // Only the record in Kafka tells the next resource that this is no config of the link.
+        team.alter_configs(&at, &[("segment.ms".to_owned(), Some("600000".to_owned()))]).await.unwrap();
+        team.lose_status(&resource).unwrap();
+        assert!(team.wait_until(60 * SECOND, is_ready).await);
+        assert_eq!(team.live(&resource).unwrap()["status"]["inheritedConfig"], json!(["retention.ms"]));
+        assert_eq!(team.own_configs(Site::Standby).await, ["retention.ms"]);
+    });
+}
+
+#[test]
+fn a_reverted_prune_names_the_old_topic_in_the_backup_and_its_advice_restores_that() {
+    with_team(UNLIMITED, async |team| {
+        let at = TopicAt::new(Site::Main, TOPIC);
+        let resource = Resource::Topic(at.clone());
+        let old_id = team.topic()["status"]["topicId"].clone();
+        let before = team.git.clone();
+        team.commit(before.without(&resource)).await.unwrap();
+        assert!(team.wait_until(120 * SECOND, |team| !team.has_object_for(&resource)).await);
+        team.audit().await;
+
+        team.commit(before).await.unwrap();
+        for _ in 0..2 {
+            let empty = team.await_topic(|topic| is_true(topic, "Ready")).await;
+            let previous = &empty["status"]["previousTopic"];
+            assert!(previous["topicId"] == old_id && previous["point"].is_string(), "{empty}");
+            assert!(condition(&empty, "Ready")["message"].to_string().contains("spec.restore"), "{empty}");
+            team.lose_status(&resource).unwrap();
+        }
+        team.audit().await;
+
+        let advice = json!({"spec": {"restore": {"topicId": old_id}}});
+        team.edit(team.git.patched(&resource, &advice).unwrap()).await.unwrap();
+        let newest = team.choose(Pick::Latest).unwrap();
+        team.ledger().request_topic_restore(team.now(), &at, newest);
+        team.delete_topic(&at).await.unwrap();
+        let is_restored =
+            |topic: &Value| is_true(topic, "Ready") && topic["status"]["restore"]["topicId"] == old_id;
+        assert!(team.await_topic(is_restored).await["status"]["previousTopic"].is_null());
+    });
+}
+
+#[test]
+fn nothing_waits_for_the_topic_of_a_stopped_cluster() {
+    with_team(UNLIMITED, async |team| {
+        for (state, reason) in [("Stopped", "ClusterStopped"), ("Running", "Ready")] {
+            let patch = json!({"spec": {"state": state}});
+            team.edit(team.git.patched(&Resource::Cluster(Site::Main), &patch).unwrap()).await.unwrap();
+
+            let topic = team.await_topic(|topic| condition(topic, "Ready")["reason"] == reason).await;
+            assert!(is_true(&topic, "Ready") && !is_true(&topic, "Reconciling"), "{topic}");
+        }
     });
 }
 

@@ -11,6 +11,7 @@ mod files;
 mod hosts;
 mod imported_cas;
 mod keytabs;
+mod saved_cas;
 mod secrets;
 mod token_key;
 
@@ -23,6 +24,7 @@ use super::bootstrap_services;
 use super::exposure::{self, addresses};
 use crate::ca::{Ca, CaRole};
 use crate::cluster::live::listeners::{self, Files, entries, secret_id};
+use crate::cluster::live::secret_backup;
 use crate::cluster::{Concern, Facts, Problem, owned};
 use crate::object::{Object, secret_bytes};
 use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError};
@@ -32,6 +34,7 @@ use secrets::{secret, writable};
 
 pub(in crate::cluster) use files::pending_sources;
 pub(in crate::cluster) use keytabs::condition as keytabs_condition;
+pub use saved_cas::{restored_cas, saved_cas};
 
 /// The next writes that secured listeners need.
 #[derive(Debug, Default)]
@@ -68,6 +71,7 @@ pub fn certificate_ids(facts: &Facts) -> Vec<ObjectId> {
 
     ids.extend(cluster.spec.bootstrap_services.iter().map(bootstrap_services::id));
     ids.extend(token_key::id(facts));
+    ids.extend(secret_backup::key_id(facts));
     ids.sort();
     ids.dedup();
     ids
@@ -139,6 +143,11 @@ fn ca_secrets(
         Problem::stalled(Reason::InvalidCertificate, message)
     })?;
 
+    // A client that read this CA would not trust the one that replaces it in a moment.
+    if secret_backup::awaits_secrets(facts) {
+        return Ok(Vec::new());
+    }
+
     let bundle = ca.bundle();
     let published = public.map(entries).unwrap_or_default();
     let stored = |key| public.and_then(|public| secret_bytes(public, key));
@@ -192,6 +201,7 @@ pub fn needs_polling(facts: &Facts) -> bool {
     facts.cluster.spec.listeners.iter().any(has_source)
         || !facts.cluster.spec.bootstrap_services.is_empty()
         || CaRole::ALL.iter().any(|role| role.import(&facts.cluster).is_some())
+        || secret_backup::key_id(facts).is_some()
         || exposure::needs_polling(facts)
         || ca_statuses(facts).iter().any(|ca| ca.next_step.is_some())
 }

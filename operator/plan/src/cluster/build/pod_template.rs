@@ -9,7 +9,7 @@ use serde_json::json;
 use super::pod_settings;
 use crate::cluster::Facts;
 use crate::cluster::live::pods::BrokerRequest;
-use crate::cluster::live::{restart_request, restore};
+use crate::cluster::live::{bucket_owner, restart_request, restore};
 use crate::cluster::names::{BROKER, NODE_SPEC, PLACEMENT, pod_labels};
 use crate::cluster::own_pods::node::{START_SECONDS_MAX, pod_spec};
 use crate::object::string_map;
@@ -34,7 +34,7 @@ pub(in crate::cluster) fn pod_template(facts: &Facts, pool: &Pool, placement: &P
     let mut node_spec = NodeSpec::for_pool(&effective, pool);
     let mut labels = pod_labels(cluster, pool);
     if let Some(remote) = &mut node_spec.remote {
-        remote.owner.clone_from(&facts.uid);
+        remote.owner = bucket_owner::name(facts);
         // Azure's webhook gives a token only to pods with this label.
         if remote.storage.has_workload_identity() && remote.storage.account.is_some() {
             labels.insert("azure.workload.identity/use".to_owned(), "true".to_owned());

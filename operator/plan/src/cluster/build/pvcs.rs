@@ -4,6 +4,7 @@ use api::{Pool, Quantity};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
 use crate::cluster::change::ObjectChange;
+use crate::cluster::live::bucket_owner::{self, BUCKET_OWNER};
 use crate::cluster::live::image::{IMAGE, last_ready_image, pvcs_with_data};
 use crate::cluster::live::pods::{find, is_ready};
 use crate::cluster::live::pvcs::{capacity, is_unused, requested};
@@ -96,4 +97,21 @@ pub(in crate::cluster) fn image_marks(facts: &Facts) -> Vec<ObjectChange> {
     let Some(image) = last_ready_image(facts) else { return Vec::new() };
     let outdated = pvcs_with_data(facts).filter(|pvc| pvc.object.annotation(IMAGE) != Some(image.as_str()));
     outdated.map(|pvc| ObjectChange { id: pvc.id.clone(), patch: Patch::annotate(IMAGE, &image) }).collect()
+}
+
+/// The patches that record the bucket's owner on the PVCs.
+pub(in crate::cluster) fn bucket_owner_marks(facts: &Facts) -> Vec<ObjectChange> {
+    if facts.cluster.spec.remote_storage.is_none() {
+        return Vec::new();
+    }
+
+    let owner = bucket_owner::name(facts);
+    let mut marks = Vec::new();
+    for pvc in pvcs_with_data(facts) {
+        let mark = format!("{owner}/{}", pvc.object.uid());
+        if pvc.object.annotation(BUCKET_OWNER) != Some(&mark) {
+            marks.push(ObjectChange { id: pvc.id.clone(), patch: Patch::annotate(BUCKET_OWNER, &mark) });
+        }
+    }
+    marks
 }

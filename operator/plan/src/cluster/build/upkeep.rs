@@ -34,6 +34,7 @@ pub(super) fn upkeep(facts: &Facts) -> Upkeep {
         registry::refreshes(facts),
         placement::pod_changes(facts),
         pvcs::image_marks(facts),
+        pvcs::bucket_owner_marks(facts),
     ];
     Upkeep {
         retention: retention::changes(facts),

@@ -1,7 +1,7 @@
 //! Keeps a new cluster with a backup from being ready until it owns its bucket.
 //!
 //! A cluster that is rebuilt from Git without `spec.restore` is empty, and its records are in the bucket. If it were ready,
-//! applications would start on empty topics. The wait begins only before the first pod is ready, and the status remembers
+//! applications would start on empty topics. One on restored volumes would go on without a backup. The wait begins only before the first pod is ready, and the status remembers
 //! it. So neither an outage of the store nor an operator upgrade affects a cluster that has had clients.
 
 use api::BucketWait;
@@ -19,9 +19,17 @@ pub(in crate::cluster) fn status(facts: &Facts) -> Option<BucketWait> {
         return None;
     }
 
-    let wait = facts.status.bucket_wait.or_else(|| begin(facts))?;
+    facts.status.bucket_wait.or_else(|| begin(facts))
+}
+
+/// Whether the cluster's other resources wait too. Those of a cluster that has its records keep its clients working.
+pub(in crate::cluster) fn holds_resources(facts: &Facts) -> bool {
+    status(facts).is_some() && !has_records(facts)
+}
+
+fn has_records(facts: &Facts) -> bool {
     let has_topics = facts.health.as_ref().is_some_and(|health| health.has_topics);
-    if wait == BucketWait::ExistingVolumes && has_topics { None } else { Some(wait) }
+    status(facts) == Some(BucketWait::ExistingVolumes) && has_topics
 }
 
 fn begin(facts: &Facts) -> Option<BucketWait> {
@@ -50,7 +58,12 @@ pub(in crate::cluster) fn problem(facts: &Facts) -> Option<Problem> {
     }
 
     let reason = Reason::parse(&bucket.reason).unwrap_or(Reason::BucketUnreachable);
-    let message = if reason == Reason::BucketOwnedByOtherCluster {
+    let message = if reason == Reason::BucketOwnedByOtherCluster && has_records(facts) {
+        "this cluster serves clients, but makes no backups, because its PVCs are not those of its bucket's owner: if that \
+         cluster is gone, take the bucket over as the condition RemoteStorageReady says; for a copy beside it, set \
+         spec.remoteStorage.backup to false"
+            .to_owned()
+    } else if reason == Reason::BucketOwnedByOtherCluster {
         "this cluster is new and empty, and its bucket belongs to another cluster: to restore that cluster's backup, \
          delete this KafkaCluster and its PVCs, and apply it with spec.restore: {ifBackupExists: true}; to stay empty, \
          use another prefix in spec.remoteStorage.url, or take the bucket over as the condition RemoteStorageReady says"

@@ -6,7 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStatus, PersistentVolumeClaim, Pod};
 
 use super::pvcs::{capacity, is_unused, requested};
-use super::{budgets, corrections, failed_volumes, health, pods, volume_attributes};
+use super::{budgets, corrections, failed_volumes, health, lost_volumes, pods, volume_attributes};
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{Concern, Facts, Problem};
 use crate::object::{ObjectExt, PodExt};
@@ -103,6 +103,7 @@ pub(in crate::cluster) fn problems(facts: &Facts) -> Vec<Problem> {
         found.extend(refused(facts, &node));
         found.extend(out_of_memory(facts, &node));
         found.extend(not_mounted(facts, &node));
+        found.extend(lost_volumes::empty_volume_problem(facts, node.pool, node.id));
 
         for (id, pvc) in node.pvcs(facts) {
             found.extend(not_provisioned(facts, &node, &id, pvc));

@@ -161,11 +161,17 @@ pub(in crate::cluster) struct Finding {
 }
 
 impl Finding {
-    fn new(holds: impl Into<Option<bool>>, reason: Reason, message: impl Into<String>) -> Self {
+    pub(super) fn new(holds: impl Into<Option<bool>>, reason: Reason, message: impl Into<String>) -> Self {
         Self { holds: holds.into(), reason, message: message.into() }
     }
 
-    fn condition(&self, kind: &str, previous: &[Condition], generation: i64, now: &str) -> Condition {
+    pub(super) fn condition(
+        &self,
+        kind: &str,
+        previous: &[Condition],
+        generation: i64,
+        now: &str,
+    ) -> Condition {
         let status = match self.holds {
             Some(true) => "True",
             Some(false) => "False",
@@ -403,7 +409,11 @@ pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a
         match now.kind.as_str() {
             // The message names the PVCs.
             STORAGE_HEALTHY => now.status == "False" && was.is_none_or(|was| was.message != now.message),
-            REPLICAS_SPREAD | BROKERS_HEALTHY | REMOTE_STORAGE_READY | BACKUP_READY => {
+            REPLICAS_SPREAD
+            | BROKERS_HEALTHY
+            | REMOTE_STORAGE_READY
+            | BACKUP_READY
+            | super::secret_backup::SECRETS_BACKED_UP => {
                 now.status == "False" && was.is_none_or(|was| was.reason != now.reason)
             }
             REPLICAS_IN_SYNC => {

@@ -87,7 +87,9 @@ pub(in crate::cluster) fn for_resources(facts: &Facts) -> ClusterPolicies {
 
 /// The condition of a cluster with managed policies.
 pub(in crate::cluster) fn condition(facts: &Facts) -> Option<Condition> {
-    status(facts)?;
+    if status(facts).is_none() {
+        return restored_condition(facts);
+    }
 
     let enforcement = enforcement(facts);
     let is_enforced = matches!(enforcement, Enforcement::Settled);
@@ -108,6 +110,27 @@ pub(in crate::cluster) fn condition(facts: &Facts) -> Option<Condition> {
         READY,
         is_enforced,
         reason.as_str(),
+        &message,
+        facts.generation,
+        &facts.now,
+    ))
+}
+
+/// The condition of a cluster with policies from its backup that the spec lacks. They stay, because they protect records.
+fn restored_condition(facts: &Facts) -> Option<Condition> {
+    restore::status(facts)?;
+    live_value(facts)?;
+
+    let message = format!(
+        "the brokers enforce topic policies from the restored backup, which spec.topicPolicies lacks: declare them there, \
+         or remove them with: ottla configs delete broker default {CONFIG_KEY}"
+    );
+    let reason = Reason::PoliciesNotInSpec.as_str();
+    Some(crate::conditions::condition(
+        &facts.status.conditions,
+        READY,
+        false,
+        reason,
         &message,
         facts.generation,
         &facts.now,

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::registry;
 use crate::cluster::build::listeners;
-use crate::cluster::live::{bucket_wait, pods, remote, restore, topic_policies};
+use crate::cluster::live::{bucket_wait, pods, remote, restore, secret_backup, topic_policies};
 use crate::cluster::names::{NODE_SPEC, Names, PLACEMENT, broker_pools, node_ids};
 use crate::cluster::{Facts, clients_ca};
 use crate::managed::Grants;
@@ -129,6 +129,7 @@ pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFac
     let mut users = ClusterFacts::new(&cluster.metadata.name, &cluster.spec, statuses, clients_ca(facts));
     users.serve(&served(facts, &brokers), statuses);
     users.registry = registry::for_users(facts);
+    users.secret_backup = secret_backup::secret_backup(facts);
     if !brokers.is_empty() {
         let enforces =
             |broker: &Settings| broker.0.security.authorization.as_ref().is_some_and(|it| it.enforce);
@@ -153,7 +154,8 @@ pub fn grants(facts: &Facts) -> Grants {
         has_backup: facts.cluster.spec.has_backup(),
         is_restored: restore.is_some(),
         is_unfinished: restore.as_ref().is_some_and(|it| !it.is_complete()),
-        awaits_bucket: bucket_wait::status(facts).is_some(),
+        awaits_bucket: bucket_wait::holds_resources(facts),
+        awaits_secrets: secret_backup::is_restoring(facts),
         holds_workers: restore.is_some_and(|it| it.drill) && !allows_workers,
     };
 

@@ -82,14 +82,14 @@ fn a_cluster_from_an_earlier_operator_or_with_a_later_backup_stays_ready() {
 }
 
 #[test]
-fn a_new_resource_on_existing_volumes_waits_only_if_they_are_empty() {
-    for (topic, health) in [("_schemas", STALLED), ("orders", READY)] {
+fn a_new_resource_on_copied_volumes_is_not_ready_and_holds_its_topics_only_if_they_are_empty() {
+    for (topic, wait) in [("_schemas", Some(Reason::WaitingForBucket)), ("orders", None)] {
         let mut world = running(&backup(), 1);
         world.facts.status = Default::default();
         world.reconcile();
 
         report_foreign_bucket_and_topic(&mut world, topic);
-        assert_eq!(world.health(), health);
+        assert_eq!((world.health().as_str(), wait_of_topics(&world)), (STALLED, wait));
     }
 }
 

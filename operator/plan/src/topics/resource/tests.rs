@@ -373,11 +373,24 @@ fn too_few_brokers_stall_a_topic_only_if_no_more_are_expected() {
 }
 
 #[test]
-fn a_topic_of_a_stopped_cluster_is_not_ready_and_keeps_its_finalizer() {
-    for topic in [settled("t"), deleting(settled("t"))] {
-        let approach = topic.approach(ClusterAvailability::Stopped, None, []);
-        let Approach::Report(verdict) = approach else { panic!("{approach:?}") };
-        assert_eq!((verdict.health, verdict.reason), (Health::Reconciling, Reason::ClusterStopped));
+fn nothing_waits_for_a_topic_of_a_stopped_cluster_but_its_deletion() {
+    for (mut topic, is_awaited) in
+        [(settled("t"), false), (resource("t", 0), false), (deleting(settled("t")), true)]
+    {
+        let stopped = topic.approach(ClusterAvailability::Stopped, None, []);
+        let Approach::Report(verdict) = stopped else { panic!("{stopped:?}") };
+        assert_eq!(verdict.reason, Reason::ClusterStopped);
+
+        topic.generation += 1;
+        topic.status = topic.status(&verdict, None, NOW);
+        assert_eq!(
+            [topic.has_condition("Reconciling"), topic.has_condition("Ready")],
+            [is_awaited, !is_awaited]
+        );
+        assert_ne!(topic.status.applied_generation, Some(topic.generation));
+
+        // While the cluster starts, the topic must not stay `Ready`.
+        assert_eq!(approach(&topic, ClusterAvailability::Unreachable, &[]), "ClusterNotReady");
     }
 }
 

@@ -89,3 +89,41 @@ fn a_user_that_looks_restored_yields_to_the_owner_in_the_backup() {
     world.inheritance = inherited(&owner);
     assert_eq!(world.reconcile().0, "UserExists");
 }
+
+#[test]
+fn saved_credentials_return_with_every_certificate_that_must_be_revoked_later() {
+    for (namespace, authentication) in [("kafka", SCRAM), ("kafka", TLS), ("shop", TLS)] {
+        let mut world = World::new(user(namespace, "shop.app", authentication));
+        world.user.request = Some("1".to_owned());
+        world.reconcile();
+        // The certificate is renewed, and the first one is still valid.
+        world.wait_days(340);
+        world.reconcile();
+        let (secret, status) = (world.secret().clone(), world.user.status.clone());
+        assert_eq!(status.certificates.len(), if authentication == TLS { 2 } else { 0 });
+
+        let saved = SavedCredentials::parse(&SavedCredentials::to_text(&secret, &status)).unwrap();
+        world.user.status = KafkaUserStatus::default();
+        let (user, in_place) = saved.restore(&world.user);
+        world.user = user;
+        world.secrets.insert("shop.app".to_owned(), in_place);
+
+        assert_eq!(world.reconcile().0, "Ready");
+        assert_eq!(world.user.status.certificates, status.certificates);
+        for key in ["password", "user.crt", "user.key"] {
+            assert_eq!(world.secret().data.get(key), secret.data.get(key), "{key}");
+        }
+    }
+}
+
+#[test]
+fn a_user_states_again_what_a_restore_has_suspended() {
+    let rule = acls("{resource: {type: topic, name: a}, operations: [Read]}");
+    let mut world = World::ready(&format!("{SCRAM}, {rule}"));
+    world.account.suspended_credentials = world.account.credentials.keys().copied().collect();
+    world.account.suspended_acls = world.account.acls.clone().unwrap();
+
+    let changes = world.plan().unwrap().changes;
+    assert!(changes.set_credential.is_some());
+    assert_eq!((changes.create_acls.len(), changes.delete_acls.len()), (1, 0));
+}

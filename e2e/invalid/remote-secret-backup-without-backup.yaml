@@ -1,0 +1,10 @@
+# refused: spec.remoteStorage.secretBackupKey: the secrets are a part of the backup
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  remoteStorage: {url: "file:records", secretBackupKey: {secretName: backup-key}}
