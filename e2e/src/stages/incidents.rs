@@ -67,6 +67,8 @@ pub fn run(context: &Context) -> Result<Tally> {
                 copies::replaced,
             )
             .isolated("replaced"),
+            scenario("the empty disk of a machine that has returned is replaced", copies::wiped)
+                .isolated("wiped"),
         ],
     )
 }

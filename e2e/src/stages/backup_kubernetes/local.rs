@@ -32,6 +32,9 @@ pub fn same_fields(context: &Context) -> Result<()> {
     has_topic(context, start("data", conditional, "restore: {}")?)?;
     has_topic(context, start("data", conditional, "")?)?;
 
+    // Only Kafka tells a new data directory that the retention was inherited.
+    has_topic(context, start("rebuilt", conditional, "")?)?;
+
     let empty = start("empty", "null", "")?;
     let notes = std::fs::read_to_string(empty.log())?;
     ensure!(notes.contains("NOTHING WAS RESTORED"), "an empty cluster on the backup printed: {notes}");

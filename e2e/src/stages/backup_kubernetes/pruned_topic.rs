@@ -44,6 +44,20 @@ pub fn comes_back(git: &Lab) -> Result<()> {
         let configs = git.ottla("main", &["configs", "describe", "topic", NAME], "")?.stdout;
         ensure!(configs.contains("retention.ms"), "the restored retention was reset: {configs}");
     }
+    keeps_its_configs_for_a_new_resource(git)
+}
+
+/// The new resource has neither `restore` nor the old one's status.
+fn keeps_its_configs_for_a_new_resource(git: &Lab) -> Result<()> {
+    patch(git, EVENTS, &json!({"deletionPolicy": "Retain"}))?;
+    git.kubectl(&["delete", EVENTS])?;
+    apply(git, "KafkaTopic", NAME, &json!({"cluster": "main", "adopt": true}))?;
+    git.wait_ready(EVENTS)?;
+
+    let status = git.get(EVENTS)?["status"].take();
+    ensure!(status["inheritedConfig"] == json!(["retention.ms"]), "the status is {status}");
+    let configs = git.ottla("main", &["configs", "describe", "topic", NAME], "")?.stdout;
+    ensure!(configs.contains("retention.ms"), "the new resource has reset the retention: {configs}");
     Ok(())
 }
 

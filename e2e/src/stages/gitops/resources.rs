@@ -112,6 +112,11 @@ pub fn all_kinds(lab: &Lab) -> Result<()> {
     // A replaced user owns its principal again even while its brokers are down.
     change(lab, "okc/main", json!({"state": "Stopped"}))?;
     wait_reason(lab, "okc/main", "Stopped")?;
+    for resource in ["okt/orders", "oku/shop"] {
+        health(lab, resource, "ClusterStopped", "Suspended")?;
+        // This is what Flux waits for.
+        lab.wait(resource, "condition=Ready")?;
+    }
     lab.kubectl(&["replace", "-f", &file(lab, &user("shop", "main"))?])?;
     wait_until(lab, "oku/shop", "to get its finalizer back", |found| {
         found["metadata"]["finalizers"].is_array()

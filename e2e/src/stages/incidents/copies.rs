@@ -1,11 +1,16 @@
 //! Replicas that are copied: for a scale-down, for balance, and to a volume that replaces a lost one.
 
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::cluster::{
     CLUSTER, FIRST_POD, create, ensure_contains, ensure_records, expect, manifest, ottla, produce,
 };
+use crate::harness::process;
 use crate::stages::scenarios::lab::{Lab, text};
 
 /// One controller, and brokers from ID 0 whose volumes can be expanded.
@@ -112,6 +117,35 @@ pub fn replaced(lab: &Lab) -> Result<()> {
     lab.kubernetes.node(&machine).start()?;
     while_stopped?;
     ensure_records(lab, "t", 11_000)
+}
+
+/// A machine returns under its name with an empty disk, as after a repair.
+pub fn wiped(lab: &Lab) -> Result<()> {
+    let storage = json!({"size": "500Mi", "autoReplace": {"afterSeconds": 10}});
+    create(lab, json!({"replicas": 3, "storage": storage}), json!({}), &[("t", json!({"partitions": 1}))])?;
+    produce(lab, 10, "t")?;
+
+    let (id, machine) = broker_apart_from_operator(lab)?;
+    let pvc = format!("pvc/data-c-nodes-{id}");
+    let before = lab.get(&pvc)?;
+    let volume = lab.get(&format!("pv/{}", text(&before, "/spec/volumeName")))?;
+    let disk = Path::new(text(&volume, "/spec/local/path")).file_name().context("the volume has no path")?;
+    let image = lab.kubernetes.node(&machine).disks().join(disk);
+
+    lab.kubernetes.node(&machine).stop()?;
+    let formatted = process::run(
+        "mkfs.xfs",
+        Command::new("mkfs.xfs").args(["-q", "-f", "-K"]).arg(image),
+        Duration::from_secs(60),
+    );
+    lab.kubernetes.node(&machine).start()?;
+    formatted?.success("format the disk")?;
+
+    lab.wait(CLUSTER, &format!("jsonpath={{.status.lostVolumes[0].machine}}={machine}"))?;
+    lab.wait_ready(CLUSTER)?;
+    ensure!(lab.get(&pvc)?["metadata"]["uid"] != before["metadata"]["uid"], "the PVC was not replaced");
+    expect(lab, CLUSTER, "ReplicasSpread=True", &[])?;
+    ensure_records(lab, "t", 10)
 }
 
 /// The ID and the machine of a broker that neither the operator nor the scenario's clients depend on.
