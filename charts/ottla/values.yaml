@@ -66,6 +66,13 @@ timeouts:
 
 # Log filter: a level, or comma-separated target=level pairs.
 log: info
+# Additional environment variables of the operator, as in a container's env.
+extraEnv: []
+
+# The operator requests little CPU, so it can respond late on a busy node. It is restarted after about a minute
+# of failures.
+livenessProbe: {periodSeconds: 10, timeoutSeconds: 10, failureThreshold: 6}
+readinessProbe: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3}
 
 # Both limits are set, because a ResourceQuota may require them.
 resources:
@@ -75,12 +82,20 @@ resources:
 serviceAccount:
   annotations: {}
 
+# Additional labels of all objects and pods of the chart, except the CRDs. They replace none of the chart's own.
+commonLabels: {}
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
 tolerations: []
 affinity: {}
 priorityClassName: ""
+# Spreads the operator's replicas. A constraint without a labelSelector selects the operator's pods.
+topologySpreadConstraints: []
+# A PodDisruptionBudget for the operator's replicas.
+podDisruptionBudget:
+  enabled: false
+  maxUnavailable: 1
 
 metrics:
   # PodMonitors for the operator, brokers, agents, schema registries, and Connect and mirror workers. Requires the Prometheus Operator CRDs.

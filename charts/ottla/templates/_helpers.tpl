@@ -47,14 +47,20 @@ Without access to the cluster, as in `helm template`, only crds.enabled decides.
 {{- end -}}
 
 {{- define "ottla.labels" -}}
-{{ include "ottla.selector" . }}
-{{ include "ottla.releaseLabels" . }}
+{{- $own := printf "%s\n%s" (include "ottla.selector" .) (include "ottla.releaseLabels" .) -}}
+{{- mergeOverwrite (dict) (.Values.commonLabels | default dict) (fromYaml $own) | toYaml -}}
 {{- end -}}
 
 {{- define "ottla.releaseLabels" -}}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end -}}
+
+{{- /* Takes labels as YAML, and a map of labels that add to them or replace them. They are merged, because Kustomize
+and Flux refuse a key that is there twice. */}}
+{{- define "ottla.addLabels" -}}
+{{- mergeOverwrite (index . 0 | fromYaml) (index . 1 | default dict) | toYaml -}}
 {{- end -}}
 
 {{- define "ottla.image" -}}
@@ -86,6 +92,6 @@ ottla.dev/console: {{ include "ottla.fullname" . | quote }}
 {{- end -}}
 
 {{- define "ottla.console.labels" -}}
-{{ include "ottla.console.selector" . }}
-{{ include "ottla.releaseLabels" . }}
+{{- $own := printf "%s\n%s" (include "ottla.console.selector" .) (include "ottla.releaseLabels" .) -}}
+{{- mergeOverwrite (dict) (.Values.commonLabels | default dict) (fromYaml $own) | toYaml -}}
 {{- end -}}

@@ -20,10 +20,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "ottla.console.labels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "ottla.addLabels" (list (include "ottla.console.labels" .) .Values.podLabels) | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}

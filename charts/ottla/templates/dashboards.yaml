@@ -8,8 +8,8 @@ metadata:
   name: {{ include "ottla.fullname" $ }}-dashboard-{{ base $path | trimSuffix ".json" }}
   namespace: {{ $settings.namespace | default $.Release.Namespace | quote }}
   labels:
-    {{- include "ottla.labels" $ | nindent 4 }}
-    {{- toYaml ($settings.labels | default (dict "grafana_dashboard" "1")) | nindent 4 }}
+    {{- $labels := $settings.labels | default (dict "grafana_dashboard" "1") }}
+    {{- include "ottla.addLabels" (list (include "ottla.labels" $) $labels) | nindent 4 }}
   {{- with $settings.annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

@@ -13,10 +13,7 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "ottla.labels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "ottla.addLabels" (list (include "ottla.labels" .) .Values.podLabels) | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations:
         {{- toYaml . | nindent 8 }}
@@ -39,57 +36,27 @@ spec:
         imagePullPolicy: {{ .Values.image.pullPolicy }}
         command: [ottla-operator]
         env:
-        - {name: OTTLA_IMAGE, value: {{ include "ottla.image" . | quote }}}
-        {{- with .Values.imagePullSecrets }}
-        {{- $names := list }}
-        {{- range . }}{{ $names = append $names .name }}{{ end }}
-        - {name: OTTLA_IMAGE_PULL_SECRETS, value: {{ join "," $names | quote }}}
+        {{- $env := include "ottla.env" . }}
+        {{- $env | nindent 8 }}
+        {{- range $extra := .Values.extraEnv }}
+        {{- range fromYamlArray $env }}
+        {{- if eq .name $extra.name }}
+        {{- fail (printf "extraEnv sets %s, which the chart sets itself: remove it, and use the chart's value for it" .name) }}
         {{- end }}
-        - {name: OTTLA_UPGRADE_CLUSTERS, value: {{ .Values.upgradeClusters | default false | quote }}}
-        {{- if .Values.requireSecretLabel }}
-        - {name: OTTLA_REQUIRE_SECRET_LABEL, value: "true"}
         {{- end }}
-        - {name: OTTLA_LOG, value: {{ .Values.log | quote }}}
-        {{- with .Values.watchNamespaces }}
-        - {name: OTTLA_NAMESPACES, value: {{ join "," . | quote }}}
+        - {{ toJson $extra }}
         {{- end }}
-        - {name: OTTLA_DEPLOYMENT, value: {{ include "ottla.fullname" . | quote }}}
-        {{- with .Values.leaseName }}
-        - {name: OTTLA_LEASE_NAME, value: {{ . | quote }}}
-        {{- end }}
-        {{- /* With --reuse-values, the values of an older chart lack these. */}}
-        {{- $duration := (.Values.lease).durationSeconds | default 15 | int }}
-        {{- $deadline := (.Values.lease).renewDeadlineSeconds | default 10 | int }}
-        {{- $interval := (.Values.lease).renewIntervalSeconds | default 5 | int }}
-        {{- if or (ge $interval $deadline) (ge $deadline $duration) }}
-        {{- fail (printf "lease.renewIntervalSeconds (%d) must be less than lease.renewDeadlineSeconds (%d), and that less than lease.durationSeconds (%d)" $interval $deadline $duration) }}
-        {{- end }}
-        - {name: OTTLA_LEASE_DURATION_SECONDS, value: {{ $duration | quote }}}
-        - {name: OTTLA_LEASE_RENEW_DEADLINE_SECONDS, value: {{ $deadline | quote }}}
-        - {name: OTTLA_LEASE_RENEW_INTERVAL_SECONDS, value: {{ $interval | quote }}}
-        {{- if not (kindIs "invalid" .Values.topicDeletionDelaySeconds) }}
-        - {name: OTTLA_TOPIC_DELETION_DELAY_SECONDS, value: {{ .Values.topicDeletionDelaySeconds | quote }}}
-        {{- end }}
-        {{- with (.Values.timeouts).requestSeconds }}
-        - {name: OTTLA_REQUEST_TIMEOUT_SECONDS, value: {{ . | quote }}}
-        {{- end }}
-        {{- with (.Values.timeouts).reconcileSeconds }}
-        - {name: OTTLA_RECONCILE_TIMEOUT_SECONDS, value: {{ . | quote }}}
-        {{- end }}
-        - name: POD_NAME
-          valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.name}}
-        - name: POD_NAMESPACE
-          valueFrom: {fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}
         ports:
         - {name: http, containerPort: 8080}
+        {{- /* The defaults are repeated here for --reuse-values, with which the values of an older chart lack them. */}}
+        {{- $liveness := dict "periodSeconds" 10 "timeoutSeconds" 10 "failureThreshold" 6 }}
+        {{- $readiness := dict "periodSeconds" 2 "timeoutSeconds" 5 "failureThreshold" 3 }}
         livenessProbe:
           httpGet: {path: /healthz, port: http}
-          periodSeconds: 10
-          failureThreshold: 3
+          {{- mergeOverwrite $liveness (.Values.livenessProbe | default dict) | toYaml | nindent 10 }}
         readinessProbe:
           httpGet: {path: /readyz, port: http}
-          periodSeconds: 2
-          failureThreshold: 3
+          {{- mergeOverwrite $readiness (.Values.readinessProbe | default dict) | toYaml | nindent 10 }}
         resources:
           {{- toYaml .Values.resources | nindent 10 }}
         securityContext:
@@ -107,4 +74,11 @@ spec:
       {{- with .Values.affinity }}
       affinity:
         {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints:
+      {{- $selector := dict "matchLabels" (include "ottla.selector" $ | fromYaml) }}
+      {{- range . }}
+      - {{ set (deepCopy .) "labelSelector" (.labelSelector | default $selector) | toJson }}
+      {{- end }}
       {{- end }}

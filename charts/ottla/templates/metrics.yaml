@@ -18,10 +18,7 @@ metadata:
   name: {{ include "ottla.fullname" . }}
   namespace: {{ .Release.Namespace }}
   labels:
-    {{- include "ottla.labels" . | nindent 4 }}
-    {{- with .Values.metrics.podMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "ottla.addLabels" (list (include "ottla.labels" .) .Values.metrics.podMonitor.labels) | nindent 4 }}
 spec:
   selector:
     matchLabels:
@@ -48,10 +45,7 @@ metadata:
   name: {{ include "ottla.fullname" $ }}-{{ .name }}
   namespace: {{ $.Release.Namespace }}
   labels:
-    {{- include "ottla.labels" $ | nindent 4 }}
-    {{- with $.Values.metrics.podMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "ottla.addLabels" (list (include "ottla.labels" $) $.Values.metrics.podMonitor.labels) | nindent 4 }}
 spec:
   namespaceSelector:
     {{- with $.Values.watchNamespaces }}

@@ -32,10 +32,7 @@ metadata:
   name: {{ include "ottla.fullname" . }}
   namespace: {{ .Release.Namespace }}
   labels:
-    {{- include "ottla.labels" . | nindent 4 }}
-    {{- with $settings.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "ottla.addLabels" (list (include "ottla.labels" .) $settings.labels) | nindent 4 }}
 spec:
   groups:
     {{- toYaml $groups | nindent 4 }}

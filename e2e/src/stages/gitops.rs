@@ -54,6 +54,8 @@ pub fn run(context: &Context) -> Result<Tally> {
                 .isolated("policies"),
             scenario("the API server accepts the example fleet", chart::fleet).isolated("fleet"),
             scenario("the chart is a conditional subchart with aliases", chart::subchart).isolated("parent"),
+            scenario("the chart's values reach the operator's own objects", chart::own_objects)
+                .isolated("values"),
             scenario("the roles view and edit include Ottla's resources", chart::roles).isolated("roles"),
             scenario(
                 "two releases lead side by side, and a lost leader is waited for",

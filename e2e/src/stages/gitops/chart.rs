@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::{apply_twice, file};
@@ -96,6 +96,59 @@ pub fn subchart(lab: &Lab) -> Result<()> {
     lab.kubectl(&["apply", "--dry-run=server", "-f", &file(lab, &both)?])?;
     let none = documents(&render("blue.enabled=false,greenOperator.enabled=false")?)?;
     ensure!(none.is_empty(), "disabled subcharts rendered {none:?}");
+    Ok(())
+}
+
+pub fn own_objects(lab: &Lab) -> Result<()> {
+    let render = |values: Value| {
+        lab.helm(&["template", "own", &lab.chart(), "--values", &file(lab, &values.to_string())?])
+    };
+    let spread =
+        json!({"maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "DoNotSchedule"});
+    let variable = json!({"name": "NODE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}});
+    let rendered = render(json!({
+        "crds": {"enabled": false},
+        "console": {"enabled": true},
+        "commonLabels": {"team": "data", "tier": "all", "app.kubernetes.io/name": "other"},
+        "podLabels": {"tier": "pod"},
+        "extraEnv": [variable],
+        "livenessProbe": {"failureThreshold": 12},
+        // As after an upgrade with --reuse-values.
+        "readinessProbe": null,
+        "topologySpreadConstraints": [spread],
+        "podDisruptionBudget": {"enabled": true},
+    }))?;
+    lab.kubectl(&["apply", "--server-side", "--dry-run=server", "-f", &file(lab, &rendered)?])?;
+
+    let objects = documents(&rendered)?;
+    for object in &objects {
+        let labels = &object["metadata"]["labels"];
+        ensure!(labels["team"] == "data" && labels["app.kubernetes.io/name"] != "other", "{object}");
+    }
+
+    let find = |kind: &str| {
+        let found = objects.iter().find(|it| it["kind"] == kind && it["metadata"]["name"] == "own-ottla");
+        found.with_context(|| format!("the chart has no {kind} of the operator"))
+    };
+    let pod = &find("Deployment")?["spec"]["template"];
+    let selector = &find("PodDisruptionBudget")?["spec"]["selector"];
+    for (pointer, expected) in [
+        ("/metadata/labels/team", &json!("data")),
+        ("/metadata/labels/tier", &json!("pod")),
+        ("/metadata/labels/ottla.dev~1operator", &selector["matchLabels"]["ottla.dev/operator"]),
+        ("/spec/containers/0/livenessProbe/failureThreshold", &json!(12)),
+        ("/spec/containers/0/livenessProbe/timeoutSeconds", &json!(10)),
+        ("/spec/containers/0/readinessProbe/timeoutSeconds", &json!(5)),
+        ("/spec/topologySpreadConstraints/0/labelSelector", selector),
+    ] {
+        ensure!(pod.pointer(pointer) == Some(expected), "{pointer} is not {expected}: {pod}");
+    }
+    let env = pod["spec"]["containers"][0]["env"].as_array().context("the operator has no environment")?;
+    ensure!(env.contains(&variable), "the environment is {env:?}");
+
+    let repeated = render(json!({"extraEnv": [{"name": "OTTLA_LOG", "value": "debug"}]}));
+    let error = repeated.err().context("extraEnv may repeat a variable of the chart")?;
+    ensure!(format!("{error:#}").contains("extraEnv sets OTTLA_LOG"), "{error:#}");
     Ok(())
 }
 
