@@ -41,6 +41,7 @@ jobs:
         - rolling-restart operator operator-kills upgrades registry-kubernetes console-kubernetes diagnostics-kubernetes
         - beside-strimzi pods listeners shared-rules platforms
         - gitops gitops-lint pull-requests client-moves incidents
+        - flux cert-manager newest-kubernetes
         - operations manual adoption-lint adoption
     uses: ./.github/workflows/verify.yaml
     with:

@@ -16,6 +16,7 @@ pub mod console;
 pub mod context;
 pub mod cross;
 pub mod exactly_once;
+pub mod flux;
 pub mod go;
 pub mod http;
 pub mod isolation;

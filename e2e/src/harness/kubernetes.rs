@@ -13,6 +13,7 @@
 mod balancers;
 mod cgroup;
 mod control_plane;
+pub mod controllers;
 pub mod host_settings;
 pub mod image;
 pub mod instance;
@@ -350,6 +351,11 @@ impl Node<'_> {
     /// Reconnects its network.
     pub fn reconnect(&self) -> Result<()> {
         self.act(NodeAction::Heal)
+    }
+
+    /// The directory of its volumes' disk images.
+    pub fn disks(&self) -> PathBuf {
+        self.kubernetes.instance.dir().join(&self.name).join("disks")
     }
 
     /// Waits until the node's Ready condition equals `ready`.

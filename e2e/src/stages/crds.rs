@@ -13,14 +13,15 @@ use serde_json::{Value, json};
 
 use crate::harness::context::Context;
 use crate::harness::kubernetes::{self, Kubernetes, Options, Version};
-use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::{process, yaml};
 
 const HELM_LIMIT: Duration = Duration::from_secs(120);
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    for version in Version::ALL {
+    // The newest one has to be compiled first.
+    for version in Version::all().filter(|version| context.full() || *version != Version::NEWEST) {
         println!("  Kubernetes {}", version.release());
         let kubernetes = Kubernetes::up_with_version(context, Options::default(), version)?;
         check_all(context, &Api(&kubernetes), |name, result| {
@@ -49,6 +50,7 @@ fn check_all(context: &Context, api: &Api, mut check: impl FnMut(&str, Result<()
     }
 
     check("defaults are filled in", api.defaults());
+    check("a list without merge keys is stored as it is written", api.acls(context));
     check("config values are stored as the operator reads them", api.config_values(context));
     for change in CHANGES {
         check(&format!("a change: {}", change.patch), api.changes(change));
@@ -343,6 +345,21 @@ impl Api<'_> {
         ] {
             ensure!(object.pointer(field) == Some(&expected), "{field} is not {expected}: {object}");
         }
+        Ok(())
+    }
+
+    /// Argo CD compares such a list with Git's, without the CRD's defaults.
+    fn acls(&self, context: &Context) -> Result<()> {
+        let file = context.root().join("e2e/valid/users.yaml");
+        let apply = ["apply", "--server-side", "-f", &file.to_string_lossy()];
+        self.0.kubectl(&apply)?.success("kubectl apply --server-side")?;
+
+        let documents = yaml::documents(&std::fs::read_to_string(&file)?)?;
+        let written =
+            documents[0].pointer("/spec/authorization/acls").context("the first user has no ACLs")?;
+        let user = self.0.get(&["oku", "orders"])?.context("no user")?;
+        let stored = &user["spec"]["authorization"]["acls"];
+        ensure!(stored == written, "the ACLs {written} were stored as {stored}");
         Ok(())
     }
 

@@ -23,6 +23,7 @@ const STAGE_MINUTES: u64 = 20;
 const LONG_STAGES: &[(&str, u64)] = &[
     ("compat-kafka-tests", 90),
     ("endurance", 90),
+    ("flux", 40),
     ("fuzz", 70),
     ("histories", 60),
     ("install", 40),

@@ -1,5 +1,6 @@
 //! The Kubernetes binaries. With `micromamba` they come from conda-forge. Without it they are built once from the Go
-//! modules in `e2e/kubernetes/<group>`, which pin the oldest Kubernetes. The container runtime comes from Debian.
+//! modules in `e2e/kubernetes/<group>`, which pin the oldest Kubernetes. The newest Kubernetes and other projects'
+//! controllers are always built from their modules. The container runtime comes from Debian.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,7 +15,11 @@ use crate::harness::context::Context;
 use crate::harness::{cache, conda, process, require};
 
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
-const MODULES: &str = "e2e/kubernetes";
+pub(super) const MODULES: &str = "e2e/kubernetes";
+/// Go's pattern for all programs that a module lists as tools.
+const ALL_TOOLS: &str = "tool";
+/// Without inlining and debug information, the compiler takes less time.
+const COMPILER_FLAGS: &str = "-gcflags=all=-l -dwarf=false";
 
 /// The packages of conda-forge, besides Kubernetes' own.
 const ETCD: &str = "etcd=3.4.16";
@@ -75,10 +80,15 @@ pub fn helm(context: &Context) -> Result<PathBuf> {
 
 /// The directory of Kubernetes' own programs.
 fn kube(context: &Context, version: Version) -> Result<PathBuf> {
+    if version == Version::NEWEST {
+        return built(context, "kube-newest", ALL_TOOLS);
+    }
+
     ensure!(
         version == Version::OLDEST || require::find("micromamba").is_some(),
-        "install micromamba, which fetches Kubernetes {version} from conda-forge: only {} is built from source",
-        Version::OLDEST
+        "install micromamba, which fetches Kubernetes {version} from conda-forge: only {} and {} are built from source",
+        Version::OLDEST,
+        Version::NEWEST
     );
     let [server, client] =
         ["server", "client"].map(|part| format!("kubernetes-{part}={}", version.release()));
@@ -89,42 +99,59 @@ fn kube(context: &Context, version: Version) -> Result<PathBuf> {
 fn group(context: &Context, name: &str, packages: &[&str]) -> Result<PathBuf> {
     match require::find("micromamba") {
         Some(_) => conda::install(&format!("kubernetes-{name}"), packages),
-        None => built(context, name),
+        None => built(context, name, ALL_TOOLS),
     }
 }
 
-fn built(context: &Context, name: &str) -> Result<PathBuf> {
+/// Builds `packages` of the module `name`, and returns the directory of their programs.
+pub(super) fn built(context: &Context, name: &str, packages: &str) -> Result<PathBuf> {
     let files = files(&context.root().join(MODULES).join(name))?;
     let flags = linker_flags(files.get("go.mod").context("no go.mod")?);
     let mut inputs: Vec<&str> = files.iter().flat_map(|(file, text)| [file.as_str(), text]).collect();
-    inputs.push(&flags);
+    inputs.extend([&flags, COMPILER_FLAGS, packages]);
 
     let dir = cache::product(&format!("kubernetes-{name}"), &inputs, |dir| {
         require::go()?;
         for (file, text) in &files {
-            std::fs::write(dir.join(file), text)?;
+            let path = dir.join(file);
+            std::fs::create_dir_all(path.parent().unwrap_or(dir))?;
+            std::fs::write(path, text)?;
         }
-        build(dir, &flags)
+        build(dir, &flags, packages)
     })?;
     Ok(dir.join("bin"))
 }
 
-/// The files of a directory, by their names.
+/// The files below a directory, by their relative paths.
 fn files(dir: &Path) -> Result<BTreeMap<String, String>> {
     let mut files = BTreeMap::new();
     for entry in std::fs::read_dir(dir).with_context(|| dir.display().to_string())? {
         let entry = entry?;
-        let text = std::fs::read_to_string(entry.path())?;
-        files.insert(entry.file_name().to_string_lossy().into_owned(), text);
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if entry.file_type()?.is_dir() {
+            let inner = self::files(&entry.path())?;
+            files.extend(inner.into_iter().map(|(file, text)| (format!("{name}/{file}"), text)));
+        } else {
+            files.insert(name, std::fs::read_to_string(entry.path())?);
+        }
     }
     Ok(files)
 }
 
-/// Builds the tools of the module in `dir` as static programs in `bin`.
-fn build(dir: &Path, flags: &str) -> Result<()> {
+/// Builds `packages` of the module in `dir` as static programs in `bin`.
+fn build(dir: &Path, flags: &str, packages: &str) -> Result<()> {
     std::fs::create_dir(dir.join("bin"))?;
     let mut go = Command::new("go");
-    go.current_dir(dir).args(["build", "-trimpath", "-o", "bin/", "-ldflags", flags, "tool"]);
+    go.current_dir(dir).args([
+        "build",
+        "-trimpath",
+        COMPILER_FLAGS,
+        "-o",
+        "bin/",
+        "-ldflags",
+        flags,
+        packages,
+    ]);
     go.env("CGO_ENABLED", "0").env("GOWORK", "off");
     process::run("go build", &mut go, BUILD_LIMIT)?.success("go build").map(drop)
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 const VARIABLE: &str = "OTTLA_KUBERNETES";
 
-/// A release of Kubernetes 1, as conda-forge packages it.
+/// A release of Kubernetes 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Version {
     pub minor: u8,
@@ -15,8 +15,8 @@ pub struct Version {
 }
 
 impl Version {
-    /// One release of each minor version, oldest first.
-    pub const ALL: [Version; 4] = [
+    /// One release of each minor version that conda-forge packages, oldest first.
+    pub const PACKAGED: [Version; 4] = [
         Version { minor: 31, patch: 4 },
         Version { minor: 32, patch: 3 },
         Version { minor: 33, patch: 4 },
@@ -24,7 +24,15 @@ impl Version {
     ];
 
     /// The oldest version that the chart admits.
-    pub const OLDEST: Version = Version::ALL[0];
+    pub const OLDEST: Version = Version::PACKAGED[0];
+
+    /// The newest release that is tested. It is built from source, which takes about 5 minutes on two cores.
+    pub const NEWEST: Version = Version { minor: 37, patch: 3 };
+
+    /// Every version that tests can boot, oldest first.
+    pub fn all() -> impl Iterator<Item = Version> {
+        Version::PACKAGED.into_iter().chain([Version::NEWEST])
+    }
 
     /// The version in `OTTLA_KUBERNETES`, or the oldest if that is unset or empty.
     pub fn selected() -> Result<Version> {
@@ -34,8 +42,8 @@ impl Version {
 
     fn parse(text: &str) -> Result<Version> {
         let is_named = |version: &Version| text == version.to_string() || text == version.release();
-        Version::ALL.into_iter().find(is_named).with_context(|| {
-            let known = Version::ALL.map(|version| version.to_string()).join(", ");
+        Version::all().find(is_named).with_context(|| {
+            let known = Version::all().map(|version| version.to_string()).collect::<Vec<_>>().join(", ");
             format!("{VARIABLE} is '{text}', which the tests cannot boot: use one of {known}")
         })
     }
@@ -76,21 +84,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_oldest_version_is_that_of_the_chart_and_the_go_module() {
+    fn the_versions_are_those_of_the_chart_and_the_go_modules() {
         let oldest = Version::OLDEST;
         for (file, expected) in [
             ("../charts/ottla/Chart.yaml", format!("kubeVersion: \">={oldest}.0-0\"")),
             ("../charts/ottla/README.md", format!("Kubernetes {oldest} or later")),
             ("kubernetes/kube/go.mod", format!("k8s.io/kubernetes v{oldest}.")),
+            ("kubernetes/kube-newest/go.mod", format!("k8s.io/kubernetes v{}", Version::NEWEST.release())),
         ] {
             assert!(std::fs::read_to_string(file).unwrap().contains(&expected), "{file} lacks {expected}");
         }
-        assert!(Version::ALL.is_sorted_by(|older, newer| older.minor + 1 == newer.minor));
+        assert!(Version::PACKAGED.is_sorted_by(|older, newer| older.minor + 1 == newer.minor));
     }
 
     #[test]
     fn an_unknown_version_is_refused_with_the_known_ones() {
-        for version in Version::ALL {
+        for version in Version::all() {
             assert_eq!(Version::parse(&version.to_string()).unwrap(), version);
             assert_eq!(Version::parse(&version.release()).unwrap(), version);
         }

@@ -70,7 +70,12 @@ pub const OPERATOR_UPGRADE: Scenario =
     scenario("an operator upgrade restarts no pod", upgrades::operator_upgraded);
 
 pub fn run(context: &Context, scenarios: &[Scenario]) -> Result<Tally> {
-    in_lab(context, Version::selected()?, |lab, checks| run_all(lab, checks, scenarios))
+    run_with_version(context, Version::selected()?, scenarios)
+}
+
+/// Like [`run`], whichever version is selected.
+pub fn run_with_version(context: &Context, version: Version, scenarios: &[Scenario]) -> Result<Tally> {
+    in_lab(context, version, |lab, checks| run_all(lab, checks, scenarios))
 }
 
 pub fn run_with_network(context: &Context, network: NetworkOptions, scenarios: &[Scenario]) -> Result<Tally> {

@@ -13,7 +13,7 @@ use crate::harness::process;
 use crate::packaging::{dist, image, previous, tag};
 
 /// The same programs under the tag that `docs/operations/upgrade.md` uses.
-const NEXT: &str = "docker.io/library/ottla:next";
+pub const NEXT: &str = "docker.io/library/ottla:next";
 /// Nothing listens at this registry address.
 const BROKEN: &str = "127.0.0.1:1/ottla:broken";
 const SHARE_GROUP: &str = "workers";
