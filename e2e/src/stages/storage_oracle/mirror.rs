@@ -46,23 +46,42 @@ pub(super) fn open_by_kafka(context: &Context) -> Result<()> {
     kafka.kill().map(drop)
 }
 
-/// The batches with records are the same. For the empty last one, Ottla gives this old version of Fetch a marker, while
-/// Apache Kafka serves it as it is stored (`docs/differences.md`).
+/// Apache Kafka serves the batches as they are stored, with the empty ones that fill the gaps. Ottla gives this old version
+/// of Fetch only some of those, and a marker for the last one (`docs/differences.md`).
 fn compare_batches(from_ottla: &[u8], from_kafka: &[u8]) -> Result<()> {
-    let from_ottla = batch::split(from_ottla);
-    let from_kafka = batch::split(from_kafka);
-    let count = BATCHES.len();
-    ensure!(from_ottla.len() == count + 1, "Ottla serves {} batches", from_ottla.len());
-    ensure!(from_kafka.len() == count + 1, "Apache Kafka serves {} batches", from_kafka.len());
-    ensure!(from_ottla[..count] == from_kafka[..count], "Apache Kafka serves other batches");
+    let (records, others) = with_and_without_records(from_ottla)?;
+    let (kafka_records, empty) = with_and_without_records(from_kafka)?;
+    ensure!(records.len() == BATCHES.len(), "Ottla serves {} batches with records", records.len());
+    ensure!(records == kafka_records, "Apache Kafka serves other batches with records");
 
-    let marker = BatchHeader::parse(from_ottla[count].1)?;
-    let is_marker = marker.attributes.is_control() && marker.last_offset() == Offset(LAST);
-    ensure!(is_marker, "Ottla's last batch is no marker at offset {LAST}: {marker:?}");
-    let empty = BatchHeader::parse(from_kafka[count].1)?;
-    let is_empty = empty.record_count == 0 && empty.last_offset() == Offset(LAST);
-    ensure!(is_empty, "Apache Kafka's last batch is no empty one at offset {LAST}: {empty:?}");
+    let is_stored = |batch: &BatchHeader| empty.contains(batch);
+    let replaces_stored = |batch: &BatchHeader| {
+        batch.attributes.is_control() && empty.iter().any(|it| it.last_offset() == batch.last_offset())
+    };
+    let unknown = others.iter().find(|batch| !is_stored(batch) && !replaces_stored(batch));
+    ensure!(unknown.is_none(), "Apache Kafka has no empty batch for Ottla's {unknown:?}");
+
+    let is_marker =
+        others.last().is_some_and(|it| it.attributes.is_control() && it.last_offset() == Offset(LAST));
+    ensure!(is_marker, "Ottla's last batch is no marker at offset {LAST}: {:?}", others.last());
+    let is_empty = empty.last().is_some_and(|it| it.record_count == 0 && it.last_offset() == Offset(LAST));
+    ensure!(is_empty, "Apache Kafka's last batch is no empty one at offset {LAST}: {:?}", empty.last());
     Ok(())
+}
+
+/// The batches with an application's records, and the headers of the others.
+fn with_and_without_records(batches: &[u8]) -> Result<(Vec<&[u8]>, Vec<BatchHeader>)> {
+    let mut with_records = Vec::new();
+    let mut others = Vec::new();
+    for (_, bytes) in batch::split(batches) {
+        let header = BatchHeader::parse(bytes)?;
+        if header.record_count == 0 || header.attributes.is_control() {
+            others.push(header);
+        } else {
+            with_records.push(bytes);
+        }
+    }
+    Ok((with_records, others))
 }
 
 fn write(broker: &Broker) -> Result<()> {
