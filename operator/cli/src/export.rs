@@ -34,7 +34,8 @@ use manifest::{Manifest, ManifestFormat, resource_names};
 Examples:
   ottla export --cluster legacy --command-config admin.properties > kafka.yaml
   ottla export --cluster legacy --only users --exclude-user broker
-  kubectl get kafkatopics,kafkausers,kafkagroups -A -o yaml | ottla export --cluster main --not-in -")]
+  kubectl get kafkatopics.ottla.dev,kafkausers.ottla.dev,kafkagroups.ottla.dev -A -o yaml |
+    ottla export --cluster main --not-in -")]
 pub struct Export {
     #[command(flatten)]
     connect: Connect,
