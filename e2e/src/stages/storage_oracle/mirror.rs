@@ -47,7 +47,8 @@ pub(super) fn open_by_kafka(context: &Context) -> Result<()> {
 }
 
 /// Apache Kafka serves the batches as they are stored, with the empty ones that fill the gaps. Ottla gives this old version
-/// of Fetch only some of those, and a marker for the last one (`docs/differences.md`).
+/// of Fetch only the last of several in a row, or a marker if a response would have nothing else
+/// (`docs/differences.md`).
 fn compare_batches(from_ottla: &[u8], from_kafka: &[u8]) -> Result<()> {
     let (records, others) = with_and_without_records(from_ottla)?;
     let (kafka_records, empty) = with_and_without_records(from_kafka)?;
@@ -61,9 +62,8 @@ fn compare_batches(from_ottla: &[u8], from_kafka: &[u8]) -> Result<()> {
     let unknown = others.iter().find(|batch| !is_stored(batch) && !replaces_stored(batch));
     ensure!(unknown.is_none(), "Apache Kafka has no empty batch for Ottla's {unknown:?}");
 
-    let is_marker =
-        others.last().is_some_and(|it| it.attributes.is_control() && it.last_offset() == Offset(LAST));
-    ensure!(is_marker, "Ottla's last batch is no marker at offset {LAST}: {:?}", others.last());
+    let is_at_end = others.last().is_some_and(|it| it.last_offset() == Offset(LAST));
+    ensure!(is_at_end, "Ottla's last batch does not end at offset {LAST}: {:?}", others.last());
     let is_empty = empty.last().is_some_and(|it| it.record_count == 0 && it.last_offset() == Offset(LAST));
     ensure!(is_empty, "Apache Kafka's last batch is no empty one at offset {LAST}: {:?}", empty.last());
     Ok(())
