@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin::topic_restore;
 use api::PreviousTopicStatus;
 use client::{ClientError, TopicRestore};
 use env::Env;
 use model::Instant;
-use plan::topics::KafkaTopic;
 use plan::topics::previous::{self, DeletedTopics};
 use plan::topics::restore::fault_verdict;
+use plan::topics::{KafkaTopic, LiveTopic};
 use plan::{Health, Reason};
 
 use super::Topics;
@@ -57,7 +58,7 @@ pub(super) async fn reconcile<E: Env>(
 
         let mut previous = topic.previous_topic(live, &deleted).filter(|_| has_backup);
         if let Some(due) = previous.take_if(|previous| previous::is_check_due(previous, batch.observed_at)) {
-            previous = search(batch, topic.topic_name(), due, deadline).await;
+            previous = search(batch, topic.topic_name(), live, due, deadline).await;
             if previous.is_none() {
                 forgotten.push(DeletedTopics::forget(topic.topic_name()));
             }
@@ -86,16 +87,26 @@ pub(super) async fn reconcile<E: Env>(
     updated
 }
 
-/// `previous` after a dry run of its restore; `None` if the backup does not have it. It is unchanged without a result.
+/// `previous` after a dry run of its restore; `None` if the backup does not have it, or `live` is itself restored. It is
+/// unchanged without a result.
 async fn search<E: Env>(
     batch: &Batch<'_, E>,
     name: &str,
+    live: Option<&LiveTopic>,
     previous: PreviousTopicStatus,
     deadline: Instant,
 ) -> Option<PreviousTopicStatus> {
     let env = &batch.context.env;
     if env.now() >= deadline {
         return Some(previous);
+    }
+
+    // A command or an earlier resource may have restored the topic. The advice would then delete the restored records.
+    if let Some(live) = live {
+        let Ok(recovery) = topic_restore::recovery(batch.client).await else { return Some(previous) };
+        if recovery.topic_restores.iter().any(|restore| restore.topic_id.to_string() == live.id) {
+            return None;
+        }
     }
 
     let restore = TopicRestore {

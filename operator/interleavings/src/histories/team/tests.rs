@@ -186,6 +186,12 @@ fn a_reverted_prune_names_the_old_topic_in_the_backup_and_its_advice_restores_th
         let is_restored =
             |topic: &Value| is_true(topic, "Ready") && topic["status"]["restore"]["topicId"] == old_id;
         assert!(team.await_topic(is_restored).await["status"]["previousTopic"].is_null());
+
+        // A resource that knows nothing of the restore does not advise to undo it.
+        team.edit(team.git.patched(&resource, &json!({"spec": {"restore": null}})).unwrap()).await.unwrap();
+        team.lose_status(&resource).unwrap();
+        let restored = team.await_topic(|topic| is_true(topic, "Ready")).await;
+        assert!(restored["status"]["previousTopic"].is_null(), "{restored}");
     });
 }
 
