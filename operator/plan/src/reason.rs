@@ -424,6 +424,8 @@ reasons! {
         RestoringSecrets,
         /// The Secret of `secretBackupKey` has no usable key, or not the one that the backup was made with.
         WrongBackupKey,
+        /// The bucket has the secrets of an earlier `KafkaCluster`, which this one has not restored and does not replace.
+        OtherSecretsInBucket,
         /// A request to save or read the operator's secrets in the bucket failed. The operator retries.
         SecretBackupFails,
         /// A `KafkaUser` has got the password or certificate back that it had before its cluster was rebuilt.

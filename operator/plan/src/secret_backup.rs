@@ -141,6 +141,27 @@ impl Cipher {
         Ok(Some(text))
     }
 
+    /// Checks that a cluster which has restored no secrets may save `plaintext` in place of a stored entry.
+    ///
+    /// # Errors
+    /// That may be the only copy of an earlier cluster's secret, as after a rebuild that lacked the key.
+    pub fn check_replacement(
+        &self,
+        name: &str,
+        stored: &[u8],
+        plaintext: &str,
+    ) -> Result<(), SecretBackupError> {
+        if self.inherited(name, stored).is_ok_and(|text| text.is_none_or(|text| text == plaintext)) {
+            return Ok(());
+        }
+
+        let message = format!(
+            "nothing replaces secrets/{name} in the bucket, which is from an earlier KafkaCluster: restore those secrets as \
+             docs/concepts/restore.md#cas-and-passwords describes, or delete secrets/ in the bucket to give them up"
+        );
+        Err(SecretBackupError { reason: Reason::OtherSecretsInBucket, message })
+    }
+
     /// Changes with the key, the cluster and the text, and reveals none of them.
     pub fn fingerprint(&self, plaintext: Option<&str>) -> String {
         hex_digest(&[&self.key, self.header().as_bytes(), plaintext.unwrap_or_default().as_bytes()].concat())
@@ -241,6 +262,20 @@ mod tests {
             changed[position] ^= 1;
             assert!(rebuilt.inherited("cas", &changed).is_err(), "{position}");
             assert!(rebuilt.inherited("cas", &stored[..position]).is_err(), "{position}");
+        }
+    }
+
+    #[test]
+    fn another_clusters_entry_is_replaced_only_by_the_same_text() {
+        let stored = cipher("a", &[(KEY, ONE)]).unwrap().encrypt("cas", "old").unwrap();
+        for (cluster, key, text, is_allowed) in [
+            ("a", OTHER, "new", true),
+            ("b", ONE, "old", true),
+            ("b", ONE, "new", false),
+            ("b", OTHER, "old", false),
+        ] {
+            let outcome = cipher(cluster, &[(KEY, key)]).unwrap().check_replacement("cas", &stored, text);
+            assert_eq!(outcome.is_ok(), is_allowed, "{cluster} {key} {text}");
         }
     }
 

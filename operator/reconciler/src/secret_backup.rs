@@ -71,11 +71,9 @@ impl<'a, E: Env> SecretStore<'a, E> {
 
     /// The text that an earlier `KafkaCluster` has saved under a name, if this one has not replaced it.
     pub(crate) async fn inherited(&self, name: &str) -> Outcome<Option<String>> {
-        let cipher = self.backup.cipher.as_ref().map_err(Clone::clone)?;
-        match self.request(self.client.read_backup_secret(name)).await? {
-            Some(stored) => cipher.inherited(name, &stored),
-            None => Ok(None),
-        }
+        // A new user has no entry, and must not wait for a key that has gone missing.
+        let Some(stored) = self.request(self.client.read_backup_secret(name)).await? else { return Ok(None) };
+        self.backup.cipher.as_ref().map_err(Clone::clone)?.inherited(name, &stored)
     }
 
     /// Saves a user's entry; `None` withdraws it. The caller must retry after a failure.
@@ -154,6 +152,9 @@ impl<'a, E: Env> SecretStore<'a, E> {
             (stored, text) => stored.is_none() && text.is_none(),
         };
         if !is_current {
+            if let Some((stored, text)) = stored.as_ref().zip(text).filter(|_| !self.backup.restores) {
+                cipher.check_replacement(name, stored, text)?;
+            }
             let ciphertext = text.map(|text| cipher.encrypt(name, text)).transpose()?;
             self.request(self.client.write_backup_secret(name, ciphertext.map(Into::into))).await?;
         }

@@ -129,3 +129,37 @@ fn a_missing_or_wrong_key_stalls_the_rebuild_and_loses_nothing() {
         assert!(team.reads("alice", &password).await);
     });
 }
+
+#[test]
+fn a_key_that_comes_after_the_rebuild_replaces_nothing_and_a_lost_one_holds_no_new_user_up() {
+    with_team(UNLIMITED, async |team| {
+        let password = team.add_reader("alice").await;
+        team.back_up_secrets().await;
+
+        let without_key = json!({"spec": {"remoteStorage": {"secretBackupKey": null}}});
+        team.lose_cluster(Site::Main).await.unwrap();
+        team.lose_user("alice");
+        team.edit(team.git.patched(&MAIN, &without_key).unwrap()).await.unwrap();
+        team.sleep(10 * SECOND).await;
+        team.recover(Pick::Latest, /* cleans_up */ false).await.unwrap();
+        assert_ne!(team.password("alice").await, password);
+
+        team.edit(team.git.patched(&MAIN, &manifests::secret_backup()).unwrap()).await.unwrap();
+        let refuses =
+            |cluster: &Value| condition(cluster, "SecretsBackedUp")["reason"] == "OtherSecretsInBucket";
+        team.await_cluster(refuses).await;
+
+        // The way back of the manual.
+        team.replace(&MAIN).await.unwrap();
+        team.await_cluster(|cluster| cluster["status"]["secretRestore"]["phase"] == "Loading").await;
+        team.harness.delete_if_exists(SECRET, "alice");
+        assert!(team.wait_until(400 * SECOND, |team| team.harness.get(SECRET, "alice").is_some()).await);
+        assert_eq!(team.password("alice").await, password);
+
+        team.harness.delete_if_exists(SECRET, BACKUP_KEY_SECRET);
+        team.await_cluster(|cluster| condition(cluster, "SecretsBackedUp")["reason"] == "SecretNotFound")
+            .await;
+        let new_password = team.add_reader("bob").await;
+        assert!(team.reads("bob", &new_password).await);
+    });
+}
