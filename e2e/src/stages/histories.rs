@@ -49,7 +49,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let seed_count: u64 = context.by_depth(10, 100, 3_000);
     // With fixed seeds, only a change can make the stage fail. `--soak` searches for new faults. The gate's are
     // ten that together have all the required counts.
-    let first_seed = context.by_depth(6, 0, fastrand::u32(..));
+    let first_seed = context.by_depth(11, 0, fastrand::u32(..));
 
     let seeds = ["--seeds", &seed_count.to_string(), "--first-seed", &first_seed.to_string()];
     println!("  {PROGRAM} histories {}", seeds.join(" "));
