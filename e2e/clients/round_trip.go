@@ -1,4 +1,4 @@
-// Sends records with franz-go and reads them back in a group, on the record format of e2e/src/stages/scenarios/clients.rs.
+// Sends records with franz-go and reads them back in a group, on the record format of e2e/src/harness/scenarios/clients.rs.
 //
 // Usage: round_trip BOOTSTRAP TOPIC COUNT
 package main

@@ -1,4 +1,4 @@
-"""Sends records with a client library and reads them back in a group, on the record format of e2e/src/stages/scenarios/clients.rs.
+"""Sends records with a client library and reads them back in a group, on the record format of e2e/src/harness/scenarios/clients.rs.
 
 Usage: round_trip.py kafka-python|librdkafka BOOTSTRAP TOPIC COUNT
 """

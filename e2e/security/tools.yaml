@@ -1,5 +1,5 @@
 # Calls of kafka-acls, kafka-configs and ottla on the secured broker of `cargo verify security`, in order. The
-# placeholders are client.properties files and listener addresses; see e2e/src/stages/security/tools.rs.
+# placeholders are client.properties files and listener addresses; see e2e/src/stages/security/security/tools.rs.
 
 - name: "kafka-configs: creates a SCRAM user"
   tool: configs

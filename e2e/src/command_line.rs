@@ -10,9 +10,9 @@ use clap::{Parser, Subcommand};
 use crate::benchmarks::{self, fleet};
 use crate::harness::broker::Kind;
 use crate::harness::context::{Context, Depth};
+use crate::harness::packaging::{dist, image, index, schemas};
 use crate::harness::programs::Build;
 use crate::harness::{compat, kubernetes, process, timing};
-use crate::packaging::{dist, image, index, schemas};
 use crate::{demo, stages};
 
 #[derive(Debug, Parser)]

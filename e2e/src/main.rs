@@ -3,7 +3,7 @@
 //! Each check starts what it needs, on free ports and in a scratch directory, and stops it afterwards. Slow build
 //! products are cached in `$HOME/.cache/ottla`.
 //!
-//! [`stages`] and [`demo`] use [`benchmarks`], [`packaging`] and [`harness`]; the harness uses none of the others.
+//! [`stages`] and [`demo`] use [`benchmarks`] and [`harness`]; the harness uses none of the others.
 
 #[cfg(target_os = "linux")]
 mod benchmarks;
@@ -13,8 +13,6 @@ mod command_line;
 mod demo;
 #[cfg(target_os = "linux")]
 mod harness;
-#[cfg(target_os = "linux")]
-mod packaging;
 #[cfg(target_os = "linux")]
 mod stages;
 

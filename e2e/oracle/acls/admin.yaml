@@ -1,5 +1,5 @@
 # Valid and invalid requests of a super user to the ACL, quota and SCRAM APIs of new brokers, in order. The codes are in
-# broker/security/src/acl/codes.rs, and the fields are those of `Request` in e2e/src/stages/answers_oracle.rs.
+# broker/security/src/acl/codes.rs, and the fields are those of `Request` in e2e/src/harness/broker/answers.rs.
 
 # ---- CreateAcls
 - {name: no ACLs at first, api: DescribeAcls, versions: [1, 2, 3], body: {resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: null, hostFilter: null, operation: 1, permissionType: 1}}

@@ -1,4 +1,4 @@
-# Each request is sent once for every user of e2e/src/stages/acl_oracle/users.rs, who have one set of ACLs each; "{user}" is
+# Each request is sent once for every user of e2e/src/stages/compatibility/acl_oracle/users.rs, who have one set of ACLs each; "{user}" is
 # the user's name. Without --full only the last of a request's versions is sent. Error messages are not compared.
 #
 # A literal ACL covers orders, orders-missing, orders-doomed and orders-{user}. The prefix also covers orders-eu, and only

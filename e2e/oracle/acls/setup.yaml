@@ -1,5 +1,5 @@
 # What matrix.yaml finds, created by a super user after the ACLs. A broker applies metadata in order, so it has the ACLs
-# once the topics have leaders. The fields are those of `Request` in e2e/src/stages/answers_oracle.rs.
+# once the topics have leaders. The fields are those of `Request` in e2e/src/harness/broker/answers.rs.
 
 - {name: the topics are created, api: CreateTopics, body: {timeoutMs: 60000, topics: [{name: orders, numPartitions: 2, replicationFactor: 1, configs: [{name: retention.ms, value: "-1"}]}, {name: orders-eu, numPartitions: 2, replicationFactor: 1, configs: [{name: retention.ms, value: "-1"}]}, {name: audit, numPartitions: 2, replicationFactor: 1, configs: [{name: retention.ms, value: "-1"}]}]}}
 - {name: the topics have leaders, api: ListOffsets, awaited: true, body: {replicaId: -1, topics: [{name: orders, partitions: [{partitionIndex: 0, timestamp: -1}, {partitionIndex: 1, timestamp: -1}]}, {name: orders-eu, partitions: [{partitionIndex: 0, timestamp: -1}, {partitionIndex: 1, timestamp: -1}]}, {name: audit, partitions: [{partitionIndex: 0, timestamp: -1}, {partitionIndex: 1, timestamp: -1}]}]}}

@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
  * Sends the same requests to two brokers, Apache Kafka's and another, and reports where their responses differ.
  *
  * <p>Arguments: for each broker, its addresses by listener as a JSON object. Every line of standard input is one request
- * as JSON, with the fields that e2e/src/stages/answers_oracle.rs describes. In a body "{id:topic}" stands for a topic's id,
+ * as JSON, with the fields that e2e/src/harness/broker/answers.rs describes. In a body "{id:topic}" stands for a topic's id,
  * "{dir}" for the log directory, "{member}" for the member id that a broker last returned, "{epoch}" and "{quorumEpoch}" for
  * the epochs of a broker and of the quorum that its controller last returned, "{producerId}" for the producer id that a
  * broker last returned. Records are written as a batch's values

@@ -1,4 +1,4 @@
-# The calls of the stage `scripts`, in order; e2e/src/stages/scripts.rs describes the fields.
+# The calls of the stage `scripts`, in order; e2e/src/stages/compatibility/scripts.rs describes the fields.
 
 - {gate: true, run: topics --create --topic orders --partitions 12 --config retention.ms=5000000 --config segment.ms=6000000}
 - {gate: true, run: topics --create --topic orders}

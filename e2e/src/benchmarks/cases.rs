@@ -13,13 +13,13 @@ use super::{
     nearest_replica, offsets, partitions, rebalances, registry, security, share_groups, sustained, switches,
     tiered, transactions, validation, warm_broker, workers,
 };
-use crate::harness::batch;
 use crate::harness::broker::{Broker, Kind, Volume};
+use crate::harness::clients::batch;
+use crate::harness::clients::probe::Probe;
 use crate::harness::cluster::SETTINGS;
 use crate::harness::context::Context;
-use crate::harness::probe::Probe;
+use crate::harness::host::usage::{self, Cpu};
 use crate::harness::process;
-use crate::harness::usage::{self, Cpu};
 
 /// One case of the suite.
 pub struct Case {

@@ -13,14 +13,15 @@ use super::cases::{RECORD_BYTES, TOPIC, mebibytes, reading};
 use super::load::Load;
 use super::{Reading, Scale};
 use crate::harness::broker::Kind;
+use crate::harness::clients::batch;
+use crate::harness::clients::probe::Probe;
 use crate::harness::cluster::nodes::{COUNT, Cluster, Plan, Voters};
 use crate::harness::cluster::now_ms;
 use crate::harness::cluster::workload::{self, Producer};
 use crate::harness::compat::librdkafka::Librdkafka;
 use crate::harness::context::Context;
-use crate::harness::probe::Probe;
-use crate::harness::usage::{self, Cpu};
-use crate::harness::{batch, process};
+use crate::harness::host::usage::{self, Cpu};
+use crate::harness::process;
 
 /// The size of each host's sparse disk image.
 const DISK_BYTES: u64 = 16 << 30;

@@ -6,8 +6,8 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use super::cases::{TOPIC, mebibytes, reading};
 use super::{Reading, Scale};
 use crate::harness::broker::{Broker, Kind};
+use crate::harness::clients::probe::Probe;
 use crate::harness::context::Context;
-use crate::harness::probe::Probe;
 
 pub const CPU: &str = "broker CPU per connection";
 pub const MEMORY: &str = "VmRSS with the connections";

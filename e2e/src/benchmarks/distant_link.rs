@@ -9,13 +9,15 @@ use anyhow::{Result, ensure};
 use super::cases::{mebibytes, reading};
 use super::{Reading, Scale};
 use crate::harness::broker::{CLUSTER_ID, Kind};
+use crate::harness::clients::batch;
 use crate::harness::cluster::now_ms;
+use crate::harness::cluster::wan::brokers::Brokers;
+use crate::harness::cluster::wan::{Line, Site, Wan};
 use crate::harness::context::Context;
+use crate::harness::host::usage;
 use crate::harness::mirror::worker::{Worker, mirror_maker2, offset_preserving};
 use crate::harness::mirror::{LIMIT, TARGET_CLUSTER_ID, eventually};
-use crate::harness::wan::brokers::Brokers;
-use crate::harness::wan::{Line, Site, Wan};
-use crate::harness::{batch, process, usage};
+use crate::harness::process;
 
 pub const SHARE: [&str; 4] = [
     "distant source, OffsetPreserving",

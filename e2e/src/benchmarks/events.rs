@@ -13,8 +13,8 @@ use super::load::{self, Load};
 use super::pauses::Pauses;
 use super::{Reading, Scale, logs};
 use crate::harness::broker::{Broker, Kind};
+use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::context::Context;
-use crate::harness::java_driver::JavaDriver;
 
 pub const CPU: &str = "broker CPU per GB of events";
 pub const END_TO_END: [&str; 4] = ["p50 end to end", "p90 end to end", "p99 end to end", "p99.9 end to end"];

@@ -8,10 +8,11 @@ use anyhow::{Result, ensure};
 use super::cases::{mebibytes, reading};
 use super::{Reading, Scale};
 use crate::harness::broker::{CLUSTER_ID, Kind, Volume};
+use crate::harness::clients::batch;
+use crate::harness::clients::probe::Probe;
 use crate::harness::context::Context;
-use crate::harness::probe::Probe;
+use crate::harness::host::usage;
 use crate::harness::process::{self, Process};
-use crate::harness::{batch, usage};
 
 const TOPIC: &str = "first";
 const LIMIT: Duration = Duration::from_secs(120);

@@ -11,12 +11,14 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use crate::harness::broker::CLUSTER_ID;
+use crate::harness::clients::http;
 use crate::harness::context::Context;
-use crate::harness::operator_fixture::{Fixture, NAMESPACE, PodBroker, running_pod_status};
-use crate::harness::port::Port;
+use crate::harness::host::port::Port;
+use crate::harness::host::usage;
+use crate::harness::kubernetes::operator_fixture::{Fixture, NAMESPACE, PodBroker, running_pod_status};
 use crate::harness::process::{self, Process};
+use crate::harness::toolchains::require;
 use crate::harness::yaml;
-use crate::harness::{http, require, usage};
 
 /// The deadline of every wait. Creating 20,000 topics takes a quarter of an hour on two slow cores.
 const LIMIT: Duration = Duration::from_secs(1800);

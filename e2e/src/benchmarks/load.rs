@@ -8,9 +8,9 @@ use anyhow::{Result, ensure};
 
 use super::Scale;
 use crate::harness::broker::{Broker, Kind};
+use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::compat::librdkafka::Librdkafka;
 use crate::harness::context::Context;
-use crate::harness::java_driver::JavaDriver;
 use crate::harness::process::{self, Process};
 
 /// One run of `rdkafka_performance`.

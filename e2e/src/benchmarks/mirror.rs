@@ -19,12 +19,12 @@ use super::load::{self, Load};
 use super::{Reading, Scale};
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::context::Context;
+use crate::harness::host::usage;
 use crate::harness::mirror::clients::Clients;
 use crate::harness::mirror::maker::MirrorMaker;
 use crate::harness::mirror::worker::{self, Worker};
 use crate::harness::mirror::{TARGET_CLUSTER_ID, eventually};
 use crate::harness::process::{self, Process};
-use crate::harness::usage;
 
 /// The names of one figure in the modes `MirrorMaker2` and `OffsetPreserving`.
 macro_rules! by_mode {

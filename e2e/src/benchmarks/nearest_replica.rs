@@ -8,8 +8,8 @@ use super::cases::{RECORD_BYTES, TOPIC, reading};
 use super::cluster::KAFKA_TIMEOUTS;
 use super::isolation::warm_cluster;
 use super::{Reading, Scale};
-use crate::harness::batch;
 use crate::harness::broker::Kind;
+use crate::harness::clients::batch;
 use crate::harness::cluster::nodes::Cluster;
 use crate::harness::context::Context;
 

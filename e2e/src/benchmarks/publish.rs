@@ -10,9 +10,9 @@ use super::chart::CHARTS;
 use super::headlines::HEADLINES;
 use super::page;
 use super::report::{Report, figure};
+use crate::harness::broker::kafka::VERSION;
 use crate::harness::context::Context;
-use crate::harness::kafka::VERSION;
-use crate::harness::oci::sha256;
+use crate::harness::packaging::oci::sha256;
 
 /// Replaces what the docs say of `case`, and keeps the rest.
 pub fn write(context: &Context, report: &Report, case: &Case) -> Result<()> {

@@ -27,8 +27,8 @@ use serde_json::json;
 use super::cases::reading;
 use super::{Reading, Scale, load};
 use crate::harness::broker::{Broker, Kind};
+use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::context::Context;
-use crate::harness::java_driver::JavaDriver;
 
 /// The default of `group.consumer.heartbeat.interval.ms`, with which a rebalance is mostly waiting for heartbeats.
 const DEFAULT_HEARTBEAT_MS: u64 = 5000;

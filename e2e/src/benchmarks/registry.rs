@@ -15,10 +15,11 @@ use super::cases::{mebibytes, reading};
 use super::offsets::with_client;
 use super::{Reading, Scale};
 use crate::harness::broker::{Broker, Kind};
+use crate::harness::clients::http;
 use crate::harness::context::Context;
-use crate::harness::port::Port;
+use crate::harness::host::port::Port;
+use crate::harness::host::usage;
 use crate::harness::process::{self, Process};
-use crate::harness::{http, usage};
 
 pub const LOAD: &str = "start to first lookup";
 pub const MEMORY: &str = "peak VmRSS beyond the schemas' text";

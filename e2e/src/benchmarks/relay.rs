@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 
 use super::load::touch_memory;
+use crate::harness::broker::pki::Authority;
 use crate::harness::cluster::member::Member;
 use crate::harness::cluster::nodes::{COUNT, Cluster};
 use crate::harness::context::Context;
-use crate::harness::pki::Authority;
+use crate::harness::host::usage::{self, Cpu};
 use crate::harness::process::{self, Process};
-use crate::harness::usage::{self, Cpu};
 
 const LIMIT: Duration = Duration::from_secs(600);
 

@@ -11,7 +11,7 @@ use crate::harness::broker::Kind;
 use crate::harness::cluster::member::{Member, TLS_CLIENT_PORT};
 use crate::harness::cluster::nodes::{COUNT, Cluster};
 use crate::harness::context::Context;
-use crate::harness::usage::{self, Cpu, KernelThreads};
+use crate::harness::host::usage::{self, Cpu, KernelThreads};
 
 pub const CPU: &str = "CPU of all brokers per GB";
 pub const CPU_WITH_WRITE_BACK: &str = "CPU per GB with write-back";

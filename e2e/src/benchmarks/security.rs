@@ -15,11 +15,11 @@ use anyhow::{Result, ensure};
 use super::cases::{RECORD_BYTES, TOPIC, measure, reading};
 use super::load::Load;
 use super::{Reading, Scale};
+use crate::harness::broker::listeners::{AUTHORIZER, Listeners, PASSWORD};
+use crate::harness::broker::pki::Authority;
 use crate::harness::broker::{Broker, Kind, Volume};
+use crate::harness::clients::probe::{Acl, Probe};
 use crate::harness::context::Context;
-use crate::harness::listeners::{AUTHORIZER, Listeners, PASSWORD};
-use crate::harness::pki::Authority;
-use crate::harness::probe::{Acl, Probe};
 
 const USER: &str = "producer";
 /// A user without ACLs.

@@ -12,9 +12,9 @@ use super::cases::{RECORD_BYTES, TOPIC, reading};
 use super::load::{self, Load};
 use super::{Reading, Scale, cluster};
 use crate::harness::broker::Kind;
+use crate::harness::clients::share::{self, Queue};
 use crate::harness::context::Context;
 use crate::harness::process;
-use crate::harness::share::{self, Queue};
 
 const MEMBER_COUNTS: [u32; 3] = [1, 8, 64];
 pub const CPU: [&str; 3] = [

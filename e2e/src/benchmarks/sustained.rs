@@ -17,10 +17,10 @@ use serde_json::json;
 use super::cases::{RECORD_BYTES, TOPIC, reading};
 use super::{Reading, Scale, cluster, load, relay, replication};
 use crate::harness::broker::Kind;
+use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::cluster::member::Member;
 use crate::harness::cluster::nodes::{Cluster, Plan, Voters};
 use crate::harness::context::Context;
-use crate::harness::java_driver::JavaDriver;
 use window::Window;
 
 /// The names of the cases that this module runs.

@@ -20,8 +20,9 @@ use self::store::{LIMIT, Store, TIERED, fill, wait_for_offsets, with_client};
 use super::cases::{RECORD_BYTES, TOPIC, reading};
 use super::{Reading, Scale, load};
 use crate::harness::broker::{Broker, Kind};
+use crate::harness::clients::batch;
 use crate::harness::context::Context;
-use crate::harness::{batch, process};
+use crate::harness::process;
 
 pub const EXTRA_CPU: &str = "extra broker CPU with uploads";
 pub const REPLICA: &str = "new replica in sync, 10 GiB tiered";

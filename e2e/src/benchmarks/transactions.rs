@@ -20,7 +20,7 @@ use super::cases::{RECORD_BYTES, TOPIC, reading};
 use super::{Reading, Scale, load};
 use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
-use crate::harness::usage::{self, Cpu};
+use crate::harness::host::usage::{self, Cpu};
 
 pub const CPU: &str = "broker CPU per commit";
 const COMMIT_MEDIANS: [&str; 2] = ["median commit time at 200/s", "median commit time of large transactions"];

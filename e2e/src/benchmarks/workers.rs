@@ -10,8 +10,8 @@ use anyhow::{Context as _, Result, ensure};
 use super::cases::{TOPIC, reading};
 use super::{Reading, Scale};
 use crate::harness::broker::{Broker, Kind, Volume};
+use crate::harness::clients::{batch, http};
 use crate::harness::context::Context;
-use crate::harness::{batch, http};
 
 const WORKER_COUNT: i32 = 32;
 const FETCH: i16 = 1;

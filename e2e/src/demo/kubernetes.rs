@@ -10,9 +10,9 @@ use anyhow::{Context as _, Result, bail, ensure};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::{self, Kubernetes, Options};
 use crate::harness::need::Need;
+use crate::harness::packaging::image;
 use crate::harness::process::{self, Output};
-use crate::harness::require;
-use crate::packaging::image;
+use crate::harness::toolchains::require;
 
 const NAMESPACE: &str = "ottla-demo";
 /// The names of Ottla's CRDs.

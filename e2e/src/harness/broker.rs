@@ -1,6 +1,13 @@
 //! One broker under test, Ottla or Apache Kafka. Both use the same `server.properties` and the same files, so every check
 //! can be validated against Apache Kafka, and each can open the other's data.
 
+pub mod answers;
+pub mod audit;
+pub mod certificates;
+pub mod kafka;
+pub mod listeners;
+pub mod pki;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -11,12 +18,12 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 
 use super::context::Context;
-use super::kafka::Release;
-use super::port::Port;
-use super::probe::Probe;
 use super::process::{self, Output, Process};
 use super::programs::Build;
-use super::usage::{self, Cpu, Memory};
+use crate::harness::broker::kafka::Release;
+use crate::harness::clients::probe::Probe;
+use crate::harness::host::port::Port;
+use crate::harness::host::usage::{self, Cpu, Memory};
 
 /// How long a broker may take to start before a check fails (never a performance figure).
 const START_LIMIT: Duration = Duration::from_secs(120);
@@ -367,7 +374,7 @@ fn warnings<'a>(kind: Kind, log: &'a str, expected: &[&str]) -> Vec<&'a str> {
 
     // The file also has the audit log, whose events have no level but can name one.
     log.lines()
-        .filter(|line| !super::audit::is_event(line))
+        .filter(|line| !crate::harness::broker::audit::is_event(line))
         .filter(|line| {
             ["WARN", "ERROR", "panicked"].iter().any(|level| line.contains(level))
                 && !expected.iter().any(|text| line.contains(text))

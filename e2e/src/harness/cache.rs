@@ -10,7 +10,7 @@ use std::time::Instant;
 
 use anyhow::{Context as _, Result};
 
-use super::isolation;
+use crate::harness::host::isolation;
 
 const COMPLETE: &str = ".complete";
 

@@ -1,9 +1,12 @@
 //! A cluster of three nodes, each on a simulated host with its own network namespace and disk.
 
+pub mod exactly_once;
+pub mod faults;
 pub mod host;
 pub mod member;
 pub mod nodes;
 pub mod stall;
+pub mod wan;
 pub mod workload;
 
 use anyhow::{Result, ensure};

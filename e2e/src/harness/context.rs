@@ -11,9 +11,9 @@ use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
 use super::broker::Kind;
-use super::kafka::Kafka;
 use super::process;
 use super::programs::{Build, PROGRAMS};
+use crate::harness::broker::kafka::Kafka;
 
 /// How thoroughly stages check.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

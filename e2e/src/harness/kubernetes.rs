@@ -19,6 +19,7 @@ pub mod image;
 pub mod instance;
 mod network;
 mod node;
+pub mod operator_fixture;
 mod pki;
 mod policies;
 pub mod removal;
@@ -37,14 +38,13 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Subcommand, ValueEnum};
 
 use self::instance::{Instance, Registry};
-use self::supervisor::Request;
-use super::context::Context;
-use super::process::{self, Output, ProcessId};
-use super::require;
-
 pub use self::pki::KeyRotation;
+use self::supervisor::Request;
 pub use self::tools::{helm, kubectl};
 pub use self::version::Version;
+use super::context::Context;
+use super::process::{self, Output, ProcessId};
+use crate::harness::toolchains::require;
 
 const DEFAULT_NAME: &str = "e2e";
 const NODES_MAX: u8 = 40;

@@ -3,6 +3,7 @@
 //! Records are written and compared by Kafka's Java clients, so no check relies on the worker's own client.
 
 pub mod clients;
+pub mod formats;
 pub mod maker;
 pub mod worker;
 

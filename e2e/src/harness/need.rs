@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, Result};
 
-use super::require;
+use crate::harness::toolchains::require;
 
 /// A permission or a toolchain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,8 +84,8 @@ impl Need {
             Need::Cxx => vec![require::on_path("g++", "g++")],
             Need::Git => vec![require::on_path("git", "git")],
             Need::Openssl => vec![require::on_path("openssl", "openssl")],
-            Need::Kerberos => vec![super::kdc::install()],
-            Need::Samba => vec![super::samba::install()],
+            Need::Kerberos => vec![crate::harness::servers::kdc::install()],
+            Need::Samba => vec![crate::harness::servers::samba::install()],
             Need::Lua => vec![require::on_path("lua5.4", "lua5.4")],
             Need::ShellCheck => vec![require::on_path("shellcheck", "shellcheck")],
             Need::Curl => vec![require::on_path("curl", "curl")],

@@ -7,7 +7,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 
 use super::context::Context;
-use super::{process, require};
+use super::process;
+use crate::harness::toolchains::require;
 
 pub const BUILD_LIMIT: Duration = Duration::from_secs(3000);
 /// The released programs, each with its package.

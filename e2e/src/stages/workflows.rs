@@ -7,7 +7,7 @@ use regex::Regex;
 use serde_json::{Value, json};
 
 use super::catalog::STAGES;
-use super::docs;
+use crate::harness::files::text_files;
 use crate::harness::yaml;
 
 const VERIFY: &str = include_str!("../../../.github/workflows/verify.yaml");
@@ -102,7 +102,7 @@ fn every_stage_that_the_docs_cite_with_full_runs_nightly() {
     cited.extend(stages_in_column(&read(Path::new("CONTRIBUTING.md")), "Stages"));
 
     let has_pages = |folder: &Path| ["docs", "e2e", "examples"].iter().any(|name| folder.ends_with(name));
-    let files = docs::text_files(&root, &has_pages).unwrap();
+    let files = text_files(&root, &has_pages).unwrap();
     for page in files.iter().filter(|file| file.extension() == Some("md".as_ref())) {
         cited.extend(stages_in_commands(&read(page)));
     }

@@ -9,9 +9,9 @@ use serde_json::json;
 
 use crate::benchmarks::cases::RECORD_BYTES;
 use crate::benchmarks::cluster;
+use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::cluster::nodes::Cluster;
-use crate::harness::java_driver::JavaDriver;
-use crate::harness::usage::{self, KernelThreads};
+use crate::harness::host::usage::{self, KernelThreads};
 
 /// The cost is level once a window costs at least this share of the cheapest before it.
 const LEVEL_SHARE_MIN: f64 = 0.95;

@@ -19,13 +19,14 @@ use crate::benchmarks::cases::{RECORD_BYTES, TOPIC, reading};
 use crate::benchmarks::transactions::{DriverReport, PACED, Plan};
 use crate::benchmarks::{Reading, Scale, cluster, load};
 use crate::harness::broker::Kind;
+use crate::harness::broker::kafka::Release;
+use crate::harness::clients::http;
+use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::cluster::host::Network;
 use crate::harness::cluster::nodes::{self, Cluster, Voters};
 use crate::harness::context::Context;
-use crate::harness::java_driver::JavaDriver;
-use crate::harness::kafka::Release;
-use crate::harness::minio::Minio;
-use crate::harness::{http, process};
+use crate::harness::process;
+use crate::harness::servers::minio::Minio;
 
 const PAUSE_CONFIG: &str = "ottla.remote.backup.commit.pause.ms";
 const PAUSE_SUM: &str = "ottla_backup_commit_pause_seconds_sum";

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 
 use super::store::LIMIT;
-use crate::harness::minio::Minio;
+use crate::harness::servers::minio::Minio;
 
 /// As a broker reads ahead near its consumer.
 const CONNECTIONS: usize = 8;

@@ -11,8 +11,9 @@ use super::store::{LIMIT, Store, TIERED, wait_for_offsets};
 use crate::benchmarks::cases::{RECORD_BYTES, TOPIC, mebibytes, reading};
 use crate::benchmarks::{Reading, Scale};
 use crate::harness::broker::{Broker, Kind};
+use crate::harness::clients::batch;
 use crate::harness::context::Context;
-use crate::harness::{batch, cluster, process};
+use crate::harness::{cluster, process};
 
 pub const SHARE: [&str; 2] =
     ["remote read, relative to plain GETs", "remote read, relative to plain GETs, 30 ms delay"];

@@ -12,12 +12,12 @@ use super::store::{LIMIT, TIERED, offset_sum};
 use crate::benchmarks::cases::{RECORD_BYTES, TOPIC, reading};
 use crate::benchmarks::{Reading, Scale, cluster, events, load, replication};
 use crate::harness::broker::Kind;
+use crate::harness::broker::kafka::Release;
 use crate::harness::cluster::host::Network;
 use crate::harness::cluster::nodes::{COUNT, Cluster, Plan, Voters};
 use crate::harness::context::Context;
-use crate::harness::kafka::Release;
-use crate::harness::minio::Minio;
 use crate::harness::process;
+use crate::harness::servers::minio::Minio;
 
 pub const EXTRA_CPU_TIERED: &str = "extra CPU of all brokers, tiered";
 pub const EXTRA_CPU_BACKUP: &str = "extra CPU of all brokers, with a backup";

@@ -11,9 +11,10 @@ use super::store::{LIMIT, Store, TIERED, with_client};
 use crate::benchmarks::cases::{RECORD_BYTES, TOPIC, reading};
 use crate::benchmarks::{Reading, Scale};
 use crate::harness::broker::{Broker, Kind, Volume};
+use crate::harness::clients::batch;
 use crate::harness::cluster::now_ms;
 use crate::harness::context::Context;
-use crate::harness::{batch, process};
+use crate::harness::process;
 
 pub const FROM_BUCKET: &str = "restore from the bucket, until all partitions serve";
 

@@ -11,12 +11,12 @@ use model::TopicPartition;
 use crate::benchmarks::cases::{RECORD_BYTES, reading};
 use crate::benchmarks::load::{self, Load};
 use crate::benchmarks::{Reading, Scale};
+use crate::harness::broker::kafka::Kafka;
 use crate::harness::broker::{Broker, CLUSTER_ID, Kind, Volume};
 use crate::harness::context::Context;
-use crate::harness::kafka::Kafka;
-use crate::harness::minio::Minio;
+use crate::harness::host::usage::{self, Cpu};
 use crate::harness::process;
-use crate::harness::usage::{self, Cpu};
+use crate::harness::servers::minio::Minio;
 
 pub const LIMIT: Duration = Duration::from_secs(300);
 pub const TIERED: (&str, &str) = ("remote.storage.enable", "true");

@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use client::{Client, Recovery, RemoteSelection, TopicRestore};
-use env::{Env, machine::Machine};
+use env::Env;
+use env::machine::Machine;
 
 use super::restore::{BACKUP, wait_for};
 use super::store::{LIMIT, Store, with_client};
@@ -13,8 +14,9 @@ use super::{ack_p99_ms, ack_p99_ms_until, plain};
 use crate::benchmarks::cases::{RECORD_BYTES, TOPIC, mebibytes, reading};
 use crate::benchmarks::{Reading, Scale, load};
 use crate::harness::broker::{Broker, Kind};
+use crate::harness::clients::batch;
 use crate::harness::context::Context;
-use crate::harness::{batch, cluster, process};
+use crate::harness::{cluster, process};
 
 pub const RATIO: &str = "restore relative to plain GETs, no throttle";
 pub const MEMORY: &str = "peak VmRSS";

@@ -12,7 +12,7 @@ use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
 use crate::harness::context::Context;
 use crate::harness::process::{self, Process};
-use crate::harness::require;
+use crate::harness::toolchains::require;
 
 const LIMIT: Duration = Duration::from_secs(120);
 

@@ -9,10 +9,9 @@ use rustix::process::Signal;
 
 use super::host::Host;
 use super::nodes::{Plan, Voters};
-use crate::harness::broker::{CLUSTER_ID, Kind};
-use crate::harness::certificates;
+use crate::harness::broker::kafka::Release;
+use crate::harness::broker::{CLUSTER_ID, Kind, certificates};
 use crate::harness::context::Context;
-use crate::harness::kafka::Release;
 use crate::harness::process::{self, Process};
 
 const LIMIT: Duration = Duration::from_secs(180);

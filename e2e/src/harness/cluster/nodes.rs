@@ -11,9 +11,9 @@ use model::{ErrorCode, NodeId};
 use super::host::{Host, Network};
 use super::member::Member;
 use crate::harness::broker::Kind;
-use crate::harness::certificates::Certificates;
+use crate::harness::broker::certificates::Certificates;
+use crate::harness::broker::kafka::Release;
 use crate::harness::context::Context;
-use crate::harness::kafka::Release;
 use crate::harness::process;
 
 /// The number of nodes.

@@ -10,10 +10,11 @@ use model::NodeId;
 
 use super::member::Member;
 use super::nodes::{COUNT, Cluster};
+use crate::harness::clients::batch;
+use crate::harness::clients::probe::Probe;
 use crate::harness::context::Context;
-use crate::harness::probe::Probe;
 use crate::harness::process::{self, Process};
-use crate::harness::{batch, require};
+use crate::harness::toolchains::require;
 
 /// The calls with which Ottla and Apache Kafka write.
 const WRITES: &str = "pwritev,pwrite64,write,writev";

@@ -15,7 +15,7 @@ use crate::harness::cluster::host::Network;
 use crate::harness::cluster::nodes::{Cluster, Plan, Voters};
 use crate::harness::cluster::{self, DISK_BYTES};
 use crate::harness::context::Context;
-use crate::harness::port::Port;
+use crate::harness::host::port::Port;
 use crate::harness::process::{self, Process};
 
 const LIMIT: Duration = Duration::from_secs(120);

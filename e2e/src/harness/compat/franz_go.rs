@@ -8,7 +8,8 @@ use anyhow::Result;
 
 use super::{Case, List, Suite, Target, covers, distinct};
 use crate::harness::context::Context;
-use crate::harness::{go, process};
+use crate::harness::process;
+use crate::harness::toolchains::go;
 
 const MODULE: &str = "e2e/compat/franz-go";
 const LIMIT: Duration = Duration::from_secs(1800);

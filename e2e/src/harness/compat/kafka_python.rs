@@ -11,7 +11,8 @@ use anyhow::{Context as _, Result};
 
 use super::{Case, List, Suite, Target, distinct};
 use crate::harness::context::Context;
-use crate::harness::{cache, process, require};
+use crate::harness::toolchains::require;
+use crate::harness::{cache, process};
 
 const VERSION: &str = "3.0.12";
 /// The pinned dependencies of the tests, and librdkafka's Python binding for `e2e/clients`.
@@ -102,7 +103,7 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
         .args(&list.tests)
         .env("PYTHONDONTWRITEBYTECODE", "1")
         .env("KAFKA_URI", format!("kafka://{}", target.bootstrap))
-        .env("KAFKA_VERSION", crate::harness::kafka::VERSION)
+        .env("KAFKA_VERSION", crate::harness::broker::kafka::VERSION)
         // Its fixtures require a Kafka installation directory, but do not use it.
         .env("KAFKA_ROOT", context.scratch("kafka-root")?);
     for exclusion in &list.exclusions {

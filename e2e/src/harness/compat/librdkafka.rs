@@ -12,7 +12,8 @@ use anyhow::Result;
 
 use super::{Case, List, Suite, Target, distinct};
 use crate::harness::context::Context;
-use crate::harness::{cache, process, require};
+use crate::harness::toolchains::require;
+use crate::harness::{cache, process};
 
 /// The crate that carries librdkafka 2.12.1.
 const CRATE: &str = "4.10.0+2.12.1";
@@ -185,7 +186,7 @@ fn run(version: &str, context: &Context, target: &Target<'_>, list: &List) -> Re
             .arg("-p1")
             .env("TESTS", test)
             .env("RDKAFKA_TEST_CONF", &config)
-            .env("TEST_KAFKA_VERSION", crate::harness::kafka::VERSION);
+            .env("TEST_KAFKA_VERSION", crate::harness::broker::kafka::VERSION);
         if is_complete {
             runner.env("KAFKA_PATH", kafka_home(context, version, &tests)?).env("BROKERS", &target.bootstrap);
         }

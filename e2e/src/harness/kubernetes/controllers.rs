@@ -10,7 +10,7 @@ use anyhow::Result;
 
 use super::{Kubernetes, tools};
 use crate::harness::context::Context;
-use crate::harness::go;
+use crate::harness::toolchains::go;
 
 const MODULE: &str = "controllers";
 

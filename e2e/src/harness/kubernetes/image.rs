@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 
 use crate::harness::context::Context;
-use crate::harness::oci::Image;
+use crate::harness::packaging::oci::Image;
 use crate::harness::{cache, process};
 
 /// The image that holds a pod's namespaces.

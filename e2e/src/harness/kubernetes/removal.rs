@@ -7,13 +7,14 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 
 use super::cgroup::Cgroup;
 use super::instance::Instance;
 use super::network;
+use crate::harness::kubernetes::{self, Kubernetes};
 use crate::harness::process;
 
 const LIMIT: Duration = Duration::from_secs(30);
@@ -143,4 +144,32 @@ fn unmount(dir: &Path) -> Result<()> {
 fn all_processes() -> impl Iterator<Item = u32> {
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+}
+
+/// Removes an instance and checks that nothing is left. It must have had a resource of each of these kinds.
+pub fn down(kubernetes: Kubernetes, kinds: &[&str]) -> Result<()> {
+    let traces = traces_of(&kubernetes.instance, kinds)?;
+    let instance = kubernetes.instance.clone();
+    let started = Instant::now();
+    kubernetes.down()?;
+    println!("  removed in {:.1} s", started.elapsed().as_secs_f64());
+    ensure!(!instance.dir().exists() && !instance.log().exists(), "files are left");
+    check_gone(&traces)
+}
+
+/// The resources of an instance. Fails unless there is one of each of these kinds.
+pub fn traces_of(instance: &Instance, kinds: &[&str]) -> Result<Traces> {
+    let mut traces = Traces::left_by(instance);
+    traces.note_namespaces()?;
+    let found = traces.find()?;
+    for kind in kinds {
+        ensure!(found.iter().any(|trace| trace.starts_with(kind)), "no {kind} among {found:?}");
+    }
+    Ok(traces)
+}
+
+pub fn check_gone(traces: &Traces) -> Result<()> {
+    let left = traces.find()?;
+    ensure!(left.is_empty(), "left: {}", left.join(", "));
+    Ok(())
 }

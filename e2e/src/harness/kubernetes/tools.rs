@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Version;
 use crate::harness::context::Context;
-use crate::harness::{cache, conda, process, require};
+use crate::harness::toolchains::{conda, require};
+use crate::harness::{cache, process};
 
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 pub(super) const MODULES: &str = "e2e/kubernetes";

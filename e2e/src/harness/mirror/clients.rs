@@ -6,8 +6,8 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::{eventually, maker};
+use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::context::Context;
-use crate::harness::java_driver::JavaDriver;
 
 /// The running JVM.
 pub struct Clients {

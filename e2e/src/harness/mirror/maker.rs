@@ -3,8 +3,8 @@
 use anyhow::{Result, ensure};
 
 use super::LIMIT;
+use crate::harness::broker::kafka::Kafka;
 use crate::harness::context::Context;
-use crate::harness::kafka::Kafka;
 use crate::harness::process::{self, Process};
 
 /// What clusters of one broker need. Only the flow from the source runs.

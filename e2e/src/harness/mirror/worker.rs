@@ -8,9 +8,9 @@ use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
 use super::{LIMIT, eventually};
+use crate::harness::clients::http;
 use crate::harness::context::Context;
-use crate::harness::http;
-use crate::harness::port::Port;
+use crate::harness::host::port::Port;
 use crate::harness::process::{self, Process};
 use crate::harness::yaml;
 

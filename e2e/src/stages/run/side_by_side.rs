@@ -10,9 +10,10 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::summary::{StageResult, Summary};
 use crate::harness::context::Context;
+use crate::harness::host::isolation;
 use crate::harness::kubernetes::instance::Registry;
 use crate::harness::process::{self, Process};
-use crate::harness::{cargo, isolation};
+use crate::harness::toolchains::cargo;
 use crate::stages::{Stage, select};
 
 /// The files in a job's directory.

@@ -11,11 +11,12 @@ use serde_json::json;
 
 use super::list::Class;
 use crate::harness::broker::Kind;
+use crate::harness::broker::kafka::Kafka;
+use crate::harness::cache;
 use crate::harness::compat::Selection;
 use crate::harness::context::Context;
-use crate::harness::kafka::Kafka;
 use crate::harness::process::{self, Process};
-use crate::harness::{cache, require};
+use crate::harness::toolchains::require;
 
 /// The tests mostly wait, so many more classes run at a time than there are cores.
 const LANE_COUNT_DEFAULT: usize = 12;

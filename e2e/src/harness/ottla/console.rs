@@ -1,0 +1,69 @@
+//! Runs `ottla console` with access to Kubernetes, and makes the requests of its pages.
+
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use serde_json::Value;
+
+use crate::harness::context::Context;
+use crate::harness::kubernetes::Kubernetes;
+use crate::harness::process::{self, Process};
+
+const LIMIT: Duration = Duration::from_secs(120);
+
+/// One user of a console, with its cookies.
+pub struct Session {
+    url: String,
+    cookies: PathBuf,
+}
+
+/// `ottla`, with the kubectl and the kubeconfig of a test cluster.
+pub fn ottla_with_kubectl(context: &Context, kubernetes: &Kubernetes) -> Result<Command> {
+    let kubectl = kubernetes.kubectl_path();
+    let mut command = Command::new(context.cli()?);
+    command.env("KUBECONFIG", kubernetes.kubeconfig());
+    command.env("PATH", kubectl.parent().context("kubectl has no directory")?);
+    Ok(command)
+}
+
+/// Starts a console on this machine.
+pub fn start(context: &Context, kubernetes: &Kubernetes, arguments: &[&str]) -> Result<(Process, Session)> {
+    let log = context.scratch("console")?.join("log");
+    let mut command = ottla_with_kubectl(context, kubernetes)?;
+    command.args(["console", "--listen=127.0.0.1:0", "--output=json"]).args(arguments);
+
+    let console = Process::spawn("ottla console", &mut command, &log)?;
+    let printed: Value = process::wait_for_slowly("the console's URL", LIMIT, || {
+        Ok(std::fs::read_to_string(&log)?.lines().find_map(|line| serde_json::from_str(line).ok()))
+    })?;
+    let url = printed["url"].as_str().context("the console printed no URL")?;
+    Ok((console, Session::new(context, url.to_owned())?))
+}
+
+impl Session {
+    pub fn new(context: &Context, url: String) -> Result<Self> {
+        Ok(Self { url, cookies: context.scratch("cookies")?.join("jar") })
+    }
+
+    /// The response, also to a request that fails. `cluster` is `NAMESPACE/NAME`, or empty for the only one.
+    pub fn call(&self, cluster: &str, request: &str, body: Option<Value>) -> Result<Value> {
+        let mut curl = Command::new("curl");
+        curl.args([
+            "--silent",
+            "--show-error",
+            "--noproxy",
+            "*",
+            "--url-query",
+            &format!("cluster={cluster}"),
+        ]);
+        curl.arg("--cookie").arg(&self.cookies).arg("--cookie-jar").arg(&self.cookies);
+        curl.args(body.into_iter().flat_map(|body| ["--json".to_owned(), body.to_string()]));
+        curl.arg(format!("{}/api/{request}", self.url));
+
+        let response = process::run("curl", &mut curl, LIMIT)?.success("curl")?.stdout;
+        serde_json::from_str(&response)
+            .with_context(|| format!("the response to {request} is not JSON: {response}"))
+    }
+}

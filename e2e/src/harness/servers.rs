@@ -1,0 +1,10 @@
+//! Other projects' servers that Ottla works with: object stores, KDCs, a database, a web server and Flux.
+
+pub mod flux;
+pub mod kdc;
+pub mod minio;
+pub mod postgres;
+pub mod s3;
+pub mod samba;
+pub mod seaweedfs;
+pub mod web;

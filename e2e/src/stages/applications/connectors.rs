@@ -1,0 +1,165 @@
+//! The stage `connectors`: `ottla up` runs Apache Kafka's Connect workers, and `ottla connectors` operates them.
+
+mod secured;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use rustix::process::Signal;
+use serde_json::{Value, json};
+
+use crate::harness::cluster::exactly_once;
+use crate::harness::context::Context;
+use crate::harness::ottla::up::{Up, up};
+use crate::harness::process::{self, Output};
+use crate::harness::tally::{Checks, Tally};
+
+const LIMIT: Duration = Duration::from_secs(120);
+
+pub fn run(context: &Context) -> Result<Tally> {
+    context.broker()?; // beside `ottla`, where `up` finds it
+    let mut checks = Checks::new();
+    checks.check("without Java and jars, it says so and writes nothing", says_what_is_needed(context));
+    checks.check("the example copies a file, across a killed worker and changed offsets", example(context));
+    checks
+        .check("a secured cluster: a plugin, Secrets, rights, failures and ownership", secured::run(context));
+    Ok(checks.tally())
+}
+
+/// A data directory, and a Kafka distribution made of links to jars.
+struct Lab<'a> {
+    context: &'a Context,
+    dir: PathBuf,
+}
+
+impl<'a> Lab<'a> {
+    fn new(context: &'a Context) -> Result<Self> {
+        let dir = context.scratch("connectors")?;
+        fs::create_dir(dir.join("libs"))?;
+        let class_path = exactly_once::jars(context)?.class_path();
+        for jar in fs::read_dir(class_path.trim_end_matches('*'))? {
+            let jar = jar?;
+            std::os::unix::fs::symlink(jar.path(), dir.join("libs").join(jar.file_name()))?;
+        }
+        Ok(Self { context, dir })
+    }
+
+    fn command(&self, manifest: &str) -> Result<Command> {
+        let file = self.dir.join("cluster.yaml");
+        fs::write(&file, manifest)?;
+        let mut command = up(self.context, &file, &self.dir.join(".ottla"))?;
+        command.args(["--free-ports", "--ready-timeout=60s", "--kafka-home"]).arg(&self.dir);
+        command.env("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1").env("NO_PROXY", "127.0.0.1");
+        Ok(command)
+    }
+
+    fn start(&self, manifest: &str) -> Result<Up> {
+        Up::spawn(self.context, &mut self.command(manifest)?)
+    }
+
+    fn connectors(&self, up: &Up, arguments: &str, input: &str) -> Result<Output> {
+        let mut command = Command::new(self.context.cli()?);
+        command
+            .arg("connectors")
+            .args(arguments.split(' '))
+            .env("OTTLA_CONNECT_URL", up.text("/connects/0/url")?);
+        process::run_with_input(arguments, &mut command, process::input(input)?, LIMIT)
+    }
+
+    fn json(&self, up: &Up, arguments: &str) -> Result<Value> {
+        Ok(serde_json::from_str(
+            &self.connectors(up, &format!("{arguments} -o json"), "")?.success(arguments)?.stdout,
+        )?)
+    }
+
+    fn wait_for_lines(&self, up: &Up, expected: &str) -> Result<()> {
+        process::wait_for_slowly(&format!("the topic to have {expected:?}"), LIMIT, || {
+            let read = up
+                .ottla(self.context, &["consume", "lines", "--from-beginning", "--exit-at-end"], "")?
+                .stdout;
+            ensure!(expected.starts_with(&read), "the topic has {read:?}");
+            Ok((read == expected).then_some(()))
+        })
+    }
+}
+
+fn expect(output: &Output, code: i32, text: &str) -> Result<()> {
+    ensure!(
+        output.status.code() == Some(code) && output.text().contains(text),
+        "expected exit code {code} and {text:?}, got {}: {}",
+        output.status,
+        output.text()
+    );
+    Ok(())
+}
+
+/// Waits until the condition `Ready` of a connector has this reason, and returns its status.
+fn wait_for_reason(up: &Up, name: &str, reason: &str) -> Result<Value> {
+    let mut status = Value::Null;
+    let waited = process::wait_for(&format!("{name} to be {reason}"), LIMIT, || {
+        let objects: Value = serde_json::from_slice(&fs::read(up.text("/connects/0/status")?)?)?;
+        let mut connectors = objects["kafkaconnectors"].as_array().into_iter().flatten();
+        status = connectors.find(|it| it["metadata"]["name"] == name).context("no such connector")?["status"]
+            .clone();
+        Ok((status["conditions"][0]["reason"] == reason).then_some(()))
+    });
+    waited.with_context(|| status.to_string()).map(|()| status)
+}
+
+fn says_what_is_needed(context: &Context) -> Result<()> {
+    let data = context.scratch("connectors")?.join("data");
+    let mut command = up(context, &context.root().join("examples/connect.yaml"), &data)?;
+    let output = process::run("up", command.env_clear().env("KAFKA_HOME", ""), LIMIT)?;
+    ensure!(!data.exists(), "it created the data directory");
+    expect(&output, 1, "JAVA_HOME").and(expect(&output, 1, "--kafka-home"))
+}
+
+fn example(context: &Context) -> Result<()> {
+    let lab = Lab::new(context)?;
+    let file = lab.dir.join("lines.txt");
+    let manifest = fs::read_to_string(context.root().join("examples/connect.yaml"))?
+        .replace("/tmp/lines.txt", &file.to_string_lossy());
+    fs::write(&file, "one\ntwo\n")?;
+    let up = lab.start(&manifest)?;
+    ensure!(up.text("/connects/0/connectors/0/ready")? == "true", "{}", up.text("/connects")?);
+    lab.wait_for_lines(&up, "one\ntwo\n")?;
+    expect(&lab.connectors(&up, "list", "")?, 0, "1/1")?;
+
+    let mut without_url = Command::new(context.cli()?);
+    without_url.args(["connectors", "list"]).current_dir(&lab.dir);
+    expect(&process::run("connectors list", &mut without_url, LIMIT)?, 0, "1/1")?;
+
+    expect(&lab.connectors(&up, "plugins", "")?, 0, "FileStreamSinkConnector")?;
+    expect(&lab.connectors(&up, "describe no/such", "")?, 1, "has no connector 'no/such'")?;
+    expect(&lab.connectors(&up, "restart lines --task 7", "")?, 1, "has no task 7")?;
+    expect(&lab.connectors(&up, "offsets lines --reset", "")?, 1, "to Stopped")?;
+    let mut offsets = process::wait_for_slowly("the offset to be stored", LIMIT, || {
+        Ok(Some(lab.json(&up, "offsets lines")?).filter(|it| it["items"][0]["offset"]["position"] == 8))
+    })?;
+    up.child("/connects/0")?.signal(Signal::KILL)?;
+    ensure!(
+        wait_for_reason(&up, "lines", "ConnectNotReady")?["runningTasks"].is_null(),
+        "tasks are shown without a worker"
+    );
+    fs::write(&file, "one\ntwo\nthree\n")?;
+    wait_for_reason(&up, "lines", "Ready")?;
+    lab.wait_for_lines(&up, "one\ntwo\nthree\n")?;
+    up.stop(Signal::INT)?;
+
+    let up = lab.start(&manifest.replace("state: Running", "state: Stopped"))?;
+    wait_for_reason(&up, "lines", "Stopped")?;
+    ensure!(lab.json(&up, "offsets lines --reset")?["items"] == json!([]), "offsets are left after a reset");
+    offsets["items"][0]["offset"]["position"] = 4.into();
+    expect(&lab.connectors(&up, "offsets lines --set -", &offsets.to_string())?, 0, r#"{"position":4}"#)?;
+    up.stop(Signal::TERM)?;
+
+    let up = lab.start(&manifest)?;
+    lab.wait_for_lines(&up, "one\ntwo\nthree\ntwo\nthree\n")?;
+    ensure!(!fs::read_to_string(up.log())?.contains("replaced"), "an unchanged config was replaced");
+    let worker = Path::new("/proc").join(up.text("/connects/0/pid")?);
+    up.stop(Signal::KILL)?;
+    process::wait_for("the worker to exit with ottla up", LIMIT, || Ok((!worker.exists()).then_some(())))
+}

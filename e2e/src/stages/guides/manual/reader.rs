@@ -1,0 +1,129 @@
+//! A reader of the manual: a directory and a shell, whose variables last from one block to the next.
+
+use std::fs;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, bail, ensure};
+
+use super::output;
+use super::page::{Action, Page, Step};
+use crate::harness::kubernetes;
+use crate::harness::lab::Lab;
+use crate::harness::lab::pages::Shell;
+use crate::harness::packaging::dist;
+
+/// How long a command that changes nothing is repeated. A person is slower than this program, and so sees the status
+/// after it has settled.
+const SETTLING_LIMIT: Duration = Duration::from_secs(45);
+const SETTLING_INTERVAL: Duration = Duration::from_secs(2);
+/// Each line of a block that changes nothing has one of these.
+const READING_COMMANDS: [&str; 5] =
+    ["kubectl get ", "kubectl wait ", "ottla status ", "ottla mirror status ", "ottla backups status"];
+/// The file in which the shell keeps its variables.
+const VARIABLES: &str = ".variables";
+
+pub struct Reader<'a> {
+    lab: &'a Lab<'a>,
+    dir: PathBuf,
+    shell: Shell,
+}
+
+impl<'a> Reader<'a> {
+    /// A reader in the lab's namespace, with the examples of a clone and the chart of `cargo dist`.
+    pub fn new(lab: &'a Lab<'a>) -> Result<Self> {
+        let dir = lab.context.scratch("reader")?;
+        std::os::unix::fs::symlink(lab.context.root().join("examples"), dir.join("examples"))?;
+        fs::create_dir(dir.join("dist"))?;
+        dist::package_chart(lab.context, env!("CARGO_PKG_VERSION"), &dir.join("dist"))?;
+
+        let helm = kubernetes::helm(lab.context)?;
+        let helm_dir = helm.parent().context("helm is in no directory")?.display();
+        let reader = Self { lab, shell: Shell::new(lab, &dir)?, dir };
+        reader.save(
+            VARIABLES,
+            &format!("HOME=$PWD\nXDG_CONFIG_HOME=$PWD/.config\nPATH='{helm_dir}':$PATH\n"),
+        )?;
+
+        // Over WebSockets, `kubectl exec` sometimes logs "Unknown stream id" among the output.
+        reader.prepare("KUBECTL_REMOTE_COMMAND_WEBSOCKETS=false")?;
+        reader.prepare(&format!("kubectl config set-context --current --namespace={}", lab.namespace))?;
+        Ok(reader)
+    }
+
+    pub fn save(&self, file: &str, content: &str) -> Result<()> {
+        fs::write(self.dir.join(file), content).with_context(|| format!("failed to write {file}"))
+    }
+
+    /// Runs commands that are not on a page.
+    pub fn prepare(&self, commands: &str) -> Result<()> {
+        self.run(commands, 0).map(drop)
+    }
+
+    /// Applies a manifest of `ottla example`, and waits until its resources are ready.
+    pub fn apply_example(&self, name: &str) -> Result<()> {
+        self.prepare(&format!("ottla example {name} | kubectl apply -f -"))?;
+        self.prepare(&format!("ottla example {name} | kubectl wait -f - --for=condition=Ready --timeout=5m"))
+    }
+
+    /// Takes the steps of a page. A failed command ends that, while all differences in the output are reported together.
+    pub fn follow(&self, page: &Page) -> Result<()> {
+        ensure!(page.steps.iter().any(|step| step.shown().is_some()), "{} shows no output", page.name);
+
+        let mut problems = String::new();
+        for step in &page.steps {
+            let place = format!("docs/{}:{}", page.name, step.line);
+            match self.take(page, step) {
+                Ok(None) => {}
+                Ok(Some(printed)) => {
+                    problems += &format!("\n{place} shows another output than this:\n{printed}")
+                }
+                Err(error) => bail!("{problems}\n{place}: {error:#}{}", self.lab.describe()),
+            }
+        }
+
+        ensure!(problems.is_empty(), "{problems}");
+        Ok(())
+    }
+
+    /// Returns what the step has printed, if the page shows something else.
+    fn take(&self, page: &Page, step: &Step) -> Result<Option<String>> {
+        let (shown, exit_code) = match &step.action {
+            Action::Save { file } => return self.save(file, &step.text).map(|()| None),
+            Action::Run { shown, exit_code } => (shown, *exit_code),
+        };
+
+        let deadline = Instant::now() + SETTLING_LIMIT;
+        loop {
+            let printed = self.run(&step.text, exit_code)?;
+            if shown.as_ref().is_none_or(|shown| output::agrees(shown, &printed, &page.varying)) {
+                return Ok(None);
+            }
+            if !changes_nothing(&step.text) || Instant::now() > deadline {
+                return Ok(Some(printed));
+            }
+            std::thread::sleep(SETTLING_INTERVAL);
+        }
+    }
+
+    /// Returns both streams, as a terminal shows them.
+    fn run(&self, commands: &str, exit_code: i32) -> Result<String> {
+        let script =
+            format!("exec 2>&1\nset -a\nsource {VARIABLES}\ntrap 'export -p > {VARIABLES}' EXIT\n{commands}");
+        let output = self.shell.output(&script)?;
+
+        ensure!(
+            output.status.code() == Some(exit_code),
+            "expected the exit code {exit_code}, but got {}:\n{commands}\n{}",
+            output.status,
+            output.stdout
+        );
+        Ok(output.stdout)
+    }
+}
+
+fn changes_nothing(commands: &str) -> bool {
+    let only_reads =
+        |line: &str| !line.contains('|') && READING_COMMANDS.iter().any(|command| line.contains(command));
+    commands.lines().all(only_reads)
+}

@@ -1,0 +1,56 @@
+//! `spec.topicPolicies` and `maxUsers` under `ottla up`, over several runs on one directory.
+
+use std::fs;
+
+use anyhow::{Result, ensure};
+use rustix::process::Signal;
+
+use super::{LIMIT, quickstart};
+use crate::harness::context::Context;
+use crate::harness::ottla::up::{Up, up};
+use crate::harness::process;
+
+const SMALL: &str = "topicPolicies: [{name: small, partitions: {max: 1}, allowDeletion: false}]";
+const VIOLATION: &str = "topic 'greetings' violates policy 'small'";
+const USER: &str = "---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaUser
+metadata: {name: shop.app, namespace: shop}
+spec: {cluster: quickstart, clusterNamespace: kafka}
+";
+
+pub(super) fn follow_the_file(context: &Context) -> Result<()> {
+    let dir = context.scratch("policies")?;
+    let file = dir.join("cluster.yaml");
+    let data = dir.join("data");
+    let write = |policies: &str, max_users: u32| -> Result<()> {
+        let grant =
+            format!("userNamespaces: [{{namespace: shop, prefixes: [shop.], maxUsers: {max_users}}}]");
+        let text = quickstart(context)?.replace("  pools: ", &format!("  {policies}\n  {grant}\n  pools: "));
+        Ok(fs::write(&file, text + USER)?)
+    };
+    let is_refused = |says: &str| -> Result<()> {
+        let output = process::run("up", &mut up(context, &file, &data)?, LIMIT)?;
+        ensure!(
+            !output.status.success() && output.stderr.contains(says),
+            "expected '{says}': {}",
+            output.text()
+        );
+        Ok(())
+    };
+
+    // The policy precedes the first topic, and goes with its field.
+    write(SMALL, 0)?;
+    is_refused(VIOLATION)?;
+    write("", 0)?;
+    is_refused("has 0 user(s), and its maxUsers")?;
+    write("", 1)?;
+    Up::start(context, &file, &data)?.stop(Signal::INT)?;
+
+    // The topic and the user exist now, and stay.
+    write(SMALL, 0)?;
+    let running = Up::start(context, &file, &data)?;
+    let log = fs::read_to_string(running.log())?;
+    ensure!(log.contains(&format!("warning: {VIOLATION}")), "the violation is not reported: {log}");
+    running.stop(Signal::INT)
+}
