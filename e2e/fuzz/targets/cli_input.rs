@@ -17,16 +17,16 @@ mod console {
     pub mod json_text;
     pub mod text;
 }
-#[path = "../../../operator/cli/src/escapes.rs"]
+#[path = "../../../operator/cli/src/terminal/escapes.rs"]
 mod escapes;
 #[allow(dead_code)]
-#[path = "../../../operator/cli/src/reassign/format.rs"]
+#[path = "../../../operator/cli/src/operations/reassignment/format.rs"]
 mod format;
 #[allow(dead_code)]
-#[path = "../../../operator/cli/src/produce/lines.rs"]
+#[path = "../../../operator/cli/src/terminal/lines.rs"]
 mod lines;
 #[allow(dead_code)]
-#[path = "../../../operator/cli/src/consume/template.rs"]
+#[path = "../../../operator/cli/src/terminal/template.rs"]
 mod template;
 #[allow(dead_code)]
 #[path = "../../../broker/credentials/src/text.rs"]

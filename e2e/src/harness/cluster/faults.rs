@@ -1,6 +1,6 @@
 //! Runs a workload on a cluster under faults, and checks that no acknowledged record is lost.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 
@@ -11,6 +11,9 @@ use crate::harness::cluster::{DISK_BYTES, SETTINGS, now_ms};
 use crate::harness::context::Context;
 use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+
+/// The duration of a temporary fault: longer than any session timeout.
+pub const FAULT_TIME: Duration = Duration::from_secs(6);
 
 /// Injects a fault, and returns once the cluster can recover.
 pub type Fault = fn(&mut Cluster, &Context) -> Result<()>;
@@ -91,4 +94,15 @@ pub fn run_with_faults(
         checks.check(name, workload::check_log(&acknowledged, partition, &logs[0]));
     }
     Ok(checks.tally())
+}
+
+impl Cluster {
+    /// Kills nodes, waits until the others have noticed, and restarts them.
+    pub fn crash(&mut self, numbers: &[u8], context: &Context) -> Result<()> {
+        for number in numbers {
+            self.member(*number).kill()?;
+        }
+        std::thread::sleep(FAULT_TIME);
+        numbers.iter().try_for_each(|number| self.member(*number).start(context))
+    }
 }

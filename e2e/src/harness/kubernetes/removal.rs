@@ -11,10 +11,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 
+use super::Kubernetes;
 use super::cgroup::Cgroup;
 use super::instance::Instance;
 use super::network;
-use crate::harness::kubernetes::{self, Kubernetes};
 use crate::harness::process;
 
 const LIMIT: Duration = Duration::from_secs(30);

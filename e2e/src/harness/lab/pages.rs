@@ -84,10 +84,7 @@ impl Shell {
             programs.iter().filter_map(|path| Some(path.parent()?.display().to_string())).collect();
         let shell =
             Self { dir: dir.to_owned(), path: format!("{}:/usr/bin:/bin", programs.join(":")), kubeconfig };
-        shell.run(&format!(
-            "kubectl config set-context --current --namespace={}",
-            crate::harness::scenarios::NAMESPACE
-        ))?;
+        shell.run(&format!("kubectl config set-context --current --namespace={}", super::NAMESPACE))?;
         Ok(shell)
     }
 

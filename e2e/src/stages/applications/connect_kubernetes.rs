@@ -14,7 +14,6 @@ use serde_json::json;
 use self::shop::{CLUSTER, CONNECT, CONNECTOR, Shop, WORKERS, replaced};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
-use crate::harness::lab::images;
 use crate::harness::lab::pages::{self, Example, Shell};
 use crate::harness::mirror::eventually;
 use crate::harness::scenarios::{self, runner, upgrades};

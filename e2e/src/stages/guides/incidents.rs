@@ -13,7 +13,6 @@ mod volumes;
 use anyhow::Result;
 
 use crate::harness::context::Context;
-use crate::harness::lab::cluster;
 use crate::harness::scenarios::runner::{self, INSTALL, extra, scenario};
 use crate::harness::tally::Tally;
 

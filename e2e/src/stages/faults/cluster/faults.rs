@@ -12,7 +12,7 @@ use model::{NodeId, PartitionIndex, TopicPartition};
 use rustix::process::Signal;
 
 use crate::harness::broker::Kind;
-use crate::harness::cluster::faults::{Fault, KILLED_LEADER};
+use crate::harness::cluster::faults::{FAULT_TIME, Fault, KILLED_LEADER};
 use crate::harness::cluster::member::directory_id;
 use crate::harness::cluster::nodes::{COUNT, Cluster};
 use crate::harness::cluster::workload::TOPIC;
@@ -175,9 +175,6 @@ const ELECTION_COUNT_MAX: usize = 30;
 /// How many reports ReplicaVerificationTool must print. Before each it compares at least one fetch of every partition.
 const REPORT_COUNT: usize = 10;
 
-/// The duration of a temporary fault: longer than any session timeout.
-const FAULT_TIME: Duration = Duration::from_secs(6);
-
 /// How long a write takes at most on a slow disk.
 const SLOW_WRITE: Duration = Duration::from_millis(200);
 
@@ -305,15 +302,6 @@ impl Cluster {
             voters.sort_unstable();
             Ok(voters.iter().copied().eq(expected.iter().map(|id| i32::from(*id))).then_some(()))
         })
-    }
-
-    /// Kills nodes, waits until the others have noticed, and restarts them.
-    fn crash(&mut self, numbers: &[u8], context: &Context) -> Result<()> {
-        for number in numbers {
-            self.member(*number).kill()?;
-        }
-        std::thread::sleep(FAULT_TIME);
-        numbers.iter().try_for_each(|number| self.member(*number).start(context))
     }
 
     /// Isolates the active controller until a node of `kind` is elected. After a kill Apache Kafka would usually win:
