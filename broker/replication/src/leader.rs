@@ -1,9 +1,16 @@
-//! The leader's state for one partition: the progress of its followers, the ISR and the high watermark.
+//! The leader's state for one partition: the progress of its followers, the ISR and the high
+//! watermark.
 //!
-//! The rules are Kafka's. Each fetch reports the follower's log end offset. A record is committed once the maximal ISR
-//! has it: the ISR, and the replicas that a pending AlterPartition request would add. The high watermark does not advance
-//! while fewer than `min.insync.replicas` are in sync. A follower leaves the ISR if it has not caught up for
-//! `replica.lag.time.max.ms`, and rejoins once it has reached both the high watermark and the start of the leader epoch.
+//! The rules are Kafka's. Each fetch reports the follower's log end offset. A record is committed
+//! once the maximal ISR has it: the ISR, and the replicas that a pending AlterPartition request
+//! would add. The high watermark does not advance while fewer than `min.insync.replicas` are in
+//! sync. A follower leaves the ISR if it has not caught up for `replica.lag.time.max.ms`, and
+//! rejoins once it has reached both the high watermark and the start of the leader epoch.
+//!
+//! The controller may elect any member of the ISR that it has stored, and the leader learns of that
+//! ISR only later. So the leader waits for a joining follower from before its request, and for a
+//! leaving follower until the removal is in the metadata. Otherwise a record could be committed
+//! without a replica that is elected next, and the other replicas would then truncate that record.
 
 mod full_disks;
 
@@ -22,7 +29,7 @@ pub struct Assignment {
     pub replicas: Vec<NodeId>,
     /// The in-sync replicas.
     pub isr: Vec<NodeId>,
-    /// Incremented by each change that the controller makes.
+    /// The version of this assignment, which the controller increments with each change.
     pub partition_epoch: i32,
 }
 
@@ -49,12 +56,13 @@ pub struct LeaderView {
     assignment: Assignment,
     /// The log end offset when the leader epoch began.
     epoch_start: Offset,
-    /// Replicas that the controller may have added to the ISR, or is about to be asked to. With the ISR, they are the
-    /// maximal ISR.
+    /// The replicas that the controller may have added to the ISR, or that the next request will
+    /// add. Together with the ISR, they form the maximal ISR.
     pending_isr: BTreeSet<NodeId>,
     /// Whether an AlterPartition request is in flight.
     is_request_in_flight: bool,
-    /// Whether the outcome of an earlier AlterPartition request is unknown.
+    /// Whether an earlier AlterPartition request got no response, so that the controller may still
+    /// apply it.
     has_unknown_outcome: bool,
     followers: BTreeMap<NodeId, Follower>,
     full: FullDisks,
@@ -62,18 +70,23 @@ pub struct LeaderView {
 
 #[derive(Clone, Copy, Debug)]
 struct Follower {
-    /// The broker epoch of the last fetch; -1 before the first. A later incarnation may have fewer records.
+    /// The broker epoch of the last fetch; -1 before the first. A proposed ISR states it, so that
+    /// the controller rejects a broker that has restarted since that fetch and may have lost
+    /// records.
     epoch: BrokerEpoch,
     log_start: Offset,
     log_end: Offset,
     fetched_at: Instant,
-    /// The leader's log end offset at the last fetch. A follower that reaches it was caught up at that time.
+    /// The leader's log end offset at the last fetch. A follower that reaches this offset with its
+    /// next fetch counts as caught up at `fetched_at`. Under steady writes it may never reach the
+    /// current end, and would leave the ISR.
     leader_end: Offset,
     caught_up_at: Instant,
 }
 
 impl LeaderView {
-    /// A new leader whose log ends at `log_end`. Each follower has the full lag time to catch up.
+    /// The state of a new leader whose log ends at `log_end`. Each follower has the full lag time
+    /// to catch up.
     pub fn new(own_id: NodeId, assignment: Assignment, log_end: Offset, now: Instant) -> Self {
         let follower = Follower {
             epoch: BrokerEpoch(-1),
@@ -96,7 +109,8 @@ impl LeaderView {
         }
     }
 
-    /// Applies a change of the replicas or the ISR within the same leader epoch.
+    /// Applies a change of the replicas or the ISR within the same leader epoch. An assignment that
+    /// is not newer than the current one is ignored.
     pub fn reassign(&mut self, assignment: Assignment, log_end: Offset, now: Instant) {
         if assignment.partition_epoch <= self.assignment.partition_epoch {
             return;
@@ -105,6 +119,8 @@ impl LeaderView {
         let known = |id: &NodeId, new: Follower| (*id, self.followers.get(id).copied().unwrap_or(new));
         self.followers = fresh.followers.iter().map(|(id, new)| known(id, *new)).collect();
         self.assignment = fresh.assignment;
+        // Every open request states an older partition epoch, so the controller can no longer apply
+        // any of them.
         self.on_isr_confirmed();
     }
 
@@ -113,8 +129,9 @@ impl LeaderView {
         !self.followers.is_empty()
     }
 
-    /// Whether the high watermark covers everything that an earlier leader may have committed. Followers learn the high
-    /// watermark late, so a new leader's may be behind.
+    /// Whether the high watermark covers everything that an earlier leader may have committed.
+    /// Followers learn the high watermark late, so a new leader's may be behind, and a consumer
+    /// would see the end of the partition move back.
     pub fn has_caught_up(&self, high_watermark: Offset) -> bool {
         mistakes::inject!(NewLeaderTellsAnOldEnd => return true);
         high_watermark >= self.epoch_start
@@ -142,7 +159,8 @@ impl LeaderView {
     ) -> Option<bool> {
         let follower = self.followers.get_mut(&id)?;
         if epoch < follower.epoch && epoch != BrokerEpoch(-1) {
-            // The fetch is from an earlier incarnation of the broker.
+            // The fetch is from before a restart of that broker, which may no longer have the
+            // records that it reports.
             return None;
         }
 
@@ -183,9 +201,10 @@ impl LeaderView {
             && self.full.is_empty()
     }
 
-    /// Adds a follower that has caught up to the maximal ISR, and returns whether it did. The high watermark then waits
-    /// for the follower until [`LeaderView::next_isr`] decides; otherwise a busy leader would always be ahead again by
-    /// then.
+    /// Adds a follower that has caught up to the maximal ISR, and returns whether it was added. The
+    /// high watermark then waits for the follower until [`LeaderView::next_isr`] decides. Otherwise
+    /// the high watermark of a busy leader would have passed the follower again by then, and the
+    /// follower would never join.
     pub fn add_to_maximal_isr(
         &mut self,
         id: NodeId,
@@ -199,7 +218,9 @@ impl LeaderView {
         is_outside && has_caught_up && has_space && may_join() && self.pending_isr.insert(id)
     }
 
-    /// Whether a follower has reached the high watermark and the start of the leader epoch.
+    /// Whether a follower has every committed record. The high watermark alone does not show that:
+    /// a new leader's may be below what the previous leader committed, which can be anything before
+    /// the start of this epoch.
     fn has_caught_up_with(&self, follower: &Follower, high_watermark: Offset) -> bool {
         mistakes::inject!(JoiningIgnoresTheEpochStart => return follower.log_end >= high_watermark);
         follower.log_end >= high_watermark.max(self.epoch_start)
@@ -215,6 +236,7 @@ impl LeaderView {
     }
 
     /// The smallest log start offset of the leader (`own_start`) and the live followers.
+    /// DeleteRecords waits for this offset.
     pub fn low_watermark(&self, own_start: Offset, is_live: impl Fn(NodeId) -> bool) -> Offset {
         let followers = self.followers.iter().filter(|(id, _)| is_live(**id));
         followers.map(|(_, follower)| follower.log_start).fold(own_start, Offset::min)
@@ -234,6 +256,8 @@ impl LeaderView {
             return None;
         }
 
+        // A follower that has not fetched in this epoch has an unknown end, below every offset, so
+        // nothing is committed until it fetches or leaves the ISR.
         let joining = &self.pending_isr;
         mistakes::inject!(JoiningReplicaIsNotAwaited => let joining = const { &BTreeSet::new() });
         let ends = self.assignment.isr.iter().chain(joining).map(|id| {
@@ -245,11 +269,16 @@ impl LeaderView {
         ends.min()
     }
 
-    /// The ISR to request from the controller and the current partition epoch, if a request is needed. Each replica has
-    /// the broker epoch of its last fetch, or -1 if there is none. Returns `None` until that request has an outcome:
-    /// [`LeaderView::on_isr_confirmed`], [`LeaderView::on_isr_rejected`] or [`LeaderView::on_isr_outcome_unknown`]. The
-    /// controller accepts or rejects the whole ISR, so followers that fail `may_join` are left out. An ISR without the
-    /// leader asks the controller to elect another one.
+    /// The ISR to request from the controller and the current partition epoch, if a request is
+    /// needed. Each replica comes with the broker epoch of its last fetch, or -1 if there is none.
+    /// An ISR without the leader is a *handover*: the controller is to elect another leader.
+    ///
+    /// The controller accepts or rejects the whole ISR, so a follower that fails `may_join` is not
+    /// added.
+    ///
+    /// Only one request is open at a time. This returns `None` until the caller has reported its
+    /// outcome with [`LeaderView::on_isr_confirmed`], [`LeaderView::on_isr_rejected`] or
+    /// [`LeaderView::on_isr_outcome_unknown`].
     pub fn next_isr(
         &mut self,
         high_watermark: Offset,
@@ -274,6 +303,16 @@ impl LeaderView {
 
         let mut isr: Vec<NodeId> = self.assignment.replicas.iter().filter(belongs).copied().collect();
         self.apply_full_disks(&mut isr, high_watermark, (lag_max, now), &may_join);
+
+        let is_handover = self.assignment.replicas.contains(&self.own_id) && !isr.contains(&self.own_id);
+        if is_handover {
+            assert!(!isr.is_empty(), "a leader hands its partition over to no replica");
+            assert!(
+                isr.iter().all(|id| self.is_in_sync(*id)),
+                "a leader hands its partition over to a replica outside the ISR"
+            );
+        }
+
         // Sorted like Apache Kafka's, so that tools print the same.
         isr.sort_unstable();
 
@@ -299,7 +338,8 @@ impl LeaderView {
         Some((isr.iter().map(|id| (*id, epoch(id))).collect(), self.assignment.partition_epoch))
     }
 
-    /// The controller rejected the last request. An earlier one whose outcome is unknown may still reach it.
+    /// Records that the controller has rejected the last request. An earlier request whose outcome
+    /// is unknown may still reach the controller, so its replicas stay in the maximal ISR.
     pub fn on_isr_rejected(&mut self) {
         self.is_request_in_flight = false;
         if !self.has_unknown_outcome {
@@ -307,14 +347,16 @@ impl LeaderView {
         }
     }
 
-    /// The controller confirmed the ISR that this leader has.
+    /// Records that the controller has the same ISR as this leader, which ends all open requests.
     pub fn on_isr_confirmed(&mut self) {
         self.is_request_in_flight = false;
         self.has_unknown_outcome = false;
         self.pending_isr.clear();
     }
 
-    /// The outcome of the last request is unknown. Its replicas stay in the maximal ISR until it is known.
+    /// Records that the last request got no response. Its replicas stay in the maximal ISR until a
+    /// later request or the metadata shows the outcome: the controller may have added them, and
+    /// could elect one that lacks the records committed meanwhile.
     pub fn on_isr_outcome_unknown(&mut self) {
         mistakes::inject!(UnansweredIsrChangeIsRefused => return self.on_isr_rejected());
         self.has_unknown_outcome = true;

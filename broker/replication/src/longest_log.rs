@@ -1,4 +1,9 @@
-//! Which replica leads after all replicas with every committed record have crashed (`docs/decisions/0013`).
+//! Which replica leads after all replicas with every committed record have crashed
+//! (`docs/decisions/0013`).
+//!
+//! A crash may lose the unflushed end of a log, and the controller cannot know how much. Each of
+//! those replicas still has a prefix of the same log, so if any has all committed records, the
+//! longest does. With a shorter one as the leader, the others would truncate acknowledged records.
 
 use model::{LeaderEpoch, NodeId, Offset};
 
@@ -29,10 +34,13 @@ pub struct ProvenEnd {
     pub offset: Offset,
 }
 
-/// With `ottla.durability=fsync`: the replica with the longest log, once a majority of the last ISR has proofs. `others` are
-/// the members of that ISR but `own`, which the controller has chosen because it had every committed record.
+/// With `ottla.durability=fsync`: the replica with the longest log, once a majority of the last
+/// ISR, and at least two replicas, have a [`ProvenEnd`]. `own` is the replica that the controller
+/// has chosen because it had every committed record, and `others` are the other members of that
+/// ISR.
 ///
-/// `own` alone would do if every disk honoured fsync. The majority makes up for one that does not.
+/// `own` alone would be enough if every disk honoured fsync. The majority makes up for one disk
+/// that does not.
 pub fn longest_proven_log(
     own: (NodeId, ProvenEnd),
     others: &[(NodeId, Option<ProvenEnd>)],
@@ -46,7 +54,8 @@ pub fn longest_proven_log(
 
     let (leader, longest) =
         proven.iter().copied().reduce(|one, next| if next.1 > one.1 { next } else { one })?;
-    // A log that has lost its directory looks like one that never had a record.
+    // A replica that has lost its directory looks like one that never had a record, so an empty log
+    // beside one with records is no evidence.
     let may_have_lost_all =
         longest.offset > Offset(0) && proven.iter().any(|(_, end)| end.offset == Offset(0));
     (!may_have_lost_all).then_some((leader, longest.offset))

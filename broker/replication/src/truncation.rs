@@ -1,4 +1,10 @@
-//! Where a fetcher's log diverges from its leader's, and how far a follower truncates (KIP-101, KIP-320, KIP-595).
+//! Where a fetcher's log diverges from its leader's, and how far a follower truncates (KIP-101,
+//! KIP-320, KIP-595).
+//!
+//! Each epoch has one leader, so two logs that have the same epoch at an offset are equal up to
+//! that offset. A follower therefore truncates by epochs. Its own high watermark would be the wrong
+//! place: it lags behind the leader's, so the follower would remove committed records, which are
+//! lost if it is elected before it has fetched them again.
 
 use std::ops::Range;
 
@@ -9,7 +15,7 @@ use model::{LeaderEpoch, Offset};
 pub struct EpochEnd {
     /// The epoch that was found.
     pub epoch: LeaderEpoch,
-    /// The offset after its last record.
+    /// The offset after the last record of that epoch.
     pub end: Offset,
 }
 
@@ -57,15 +63,17 @@ pub fn truncation_offset(leader: EpochEnd, own: Option<EpochEnd>, log_start: Off
 /// What a follower does after `OFFSET_OUT_OF_RANGE`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OutOfRange {
-    /// Its log is longer than the leader's.
+    /// The follower's log is longer than the leader's, so the follower truncates to this offset.
     TruncateTo(Offset),
     /// The leader has deleted the records that come next, so the follower discards its log and starts at this offset.
     RestartAt(Offset),
-    /// The leader's log has changed since, and contains the fetch offset.
+    /// The leader's log has changed since the error and now contains the fetch offset, so the
+    /// follower fetches again.
     Retry,
 }
 
-/// Decides from the follower's log end offset and the offsets of the leader's log.
+/// Decides how a follower recovers, from its log end offset and the range of offsets in the
+/// leader's log.
 pub fn out_of_range(log_end: Offset, leader: Range<Offset>) -> OutOfRange {
     if log_end > leader.end {
         OutOfRange::TruncateTo(leader.end)

@@ -1,9 +1,13 @@
-//! The ISR of a partition whose leader or followers are out of disk space (`docs/decisions/0019-full-disks.md`).
+//! The ISR of a partition whose leader or followers are out of disk space
+//! (`docs/decisions/0019-full-disks.md`).
 //!
-//! Full replicas leave the ISR if the others are enough to commit records, and a full leader hands over by leaving too.
-//! Otherwise nothing moves, and full followers stay in the ISR or return to it as far as `min.insync.replicas` needs them:
-//! retention deletes only committed records, so the high watermark must be able to reach what they have. For the same
-//! reason they still get the log up to its last transaction marker, or no transaction could end.
+//! Full replicas leave the ISR if the others are enough to commit records. A full leader leaves
+//! too, which hands the partition over to another replica.
+//!
+//! If the others are not enough, the leader stays, and full followers stay in the ISR or return to
+//! it as far as `min.insync.replicas` needs them. With a smaller ISR the high watermark would stop,
+//! and retention, which deletes only committed records, could not free any space. Those followers
+//! also still get the log up to its last transaction marker, or no transaction could end.
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -12,7 +16,8 @@ use model::{BrokerEpoch, Instant, NodeId, Offset};
 
 use super::LeaderView;
 
-/// How long a leader waits after a controller has refused a handover, as Apache Kafka's and earlier releases do.
+/// How long a leader waits after a rejected handover. The controllers of Apache Kafka and of
+/// earlier releases reject every one.
 const REFUSED_HANDOVER_BACKOFF: Duration = Duration::from_secs(30);
 
 /// What a leader knows about the disk space of a partition's replicas.
@@ -20,11 +25,11 @@ const REFUSED_HANDOVER_BACKOFF: Duration = Duration::from_secs(30);
 pub(super) struct FullDisks {
     /// The followers whose last fetch reported a full log directory.
     pub(super) followers: Vec<NodeId>,
-    /// Since when the leader's own log directory is full.
+    /// The time since which the leader's own log directory is full; `None` while it has free space.
     own_since: Option<Instant>,
-    /// When a refused handover may be requested again.
+    /// When a rejected handover may be requested again.
     retry_at: Option<Instant>,
-    /// `min.insync.replicas`.
+    /// The topic's `min.insync.replicas`.
     isr_min: usize,
     /// The offset up to which the log must be committed for the last transaction marker.
     marker_end: Option<Offset>,
@@ -72,7 +77,8 @@ impl LeaderView {
         self.full.marker_end.filter(|_| !are_others_enough && (is_awaited || !self.has_min_isr(isr_min)))
     }
 
-    /// The controller rejected an ISR without this leader.
+    /// Records that the controller has rejected an ISR without this leader, and delays the next
+    /// handover.
     pub fn on_handover_refused(&mut self, now: Instant) {
         self.full.retry_at = Some(now + REFUSED_HANDOVER_BACKOFF);
         self.on_isr_rejected();
@@ -105,6 +111,8 @@ impl LeaderView {
             return;
         }
 
+        // Too few replicas have free space, so full followers fill the ISR up to its minimum.
+        // Current members are preferred, and then those with the longest logs.
         let needed = self.followers.iter().filter(|(id, follower)| {
             let may_return =
                 self.has_caught_up_with(follower, high_watermark) && may_join(**id, follower.epoch);
@@ -117,8 +125,9 @@ impl LeaderView {
         isr.extend(needed.into_iter().take(missing_count).map(|(id, _)| *id));
     }
 
-    /// Whether this leader is full, and `others` are in the ISR and have fetched all that it accepted before. A handover
-    /// then loses no record that was acknowledged with `acks=1`.
+    /// Whether this leader is full, and all `others` are in the ISR and have caught up since it
+    /// became full. An earlier handover could lose records that were acknowledged with `acks=1` and
+    /// that only this leader has.
     fn may_hand_over_to(&self, others: &[NodeId], now: Instant) -> bool {
         let Some(since) = self.full.own_since else { return false };
         let is_ready = |id: &NodeId| {
