@@ -14,21 +14,24 @@ use crate::metadata::State;
 const TRANSIENT_STATES: [&str; 2] = ["Dead", "PrepareEpochFence"];
 /// The memory that a client's compiled pattern may use.
 const PATTERN_BYTES_MAX: usize = 1 << 20;
-/// The length of a pattern, which bounds the time for compiling it: one case-insensitive class can take milliseconds.
+/// The maximum length of a pattern. It bounds the time to compile one, where a single
+/// case-insensitive class can take milliseconds.
 const PATTERN_LENGTH_MAX: usize = 512;
 
 /// The filters of a ListTransactions request.
 #[derive(Debug)]
 pub struct ListFilter {
-    /// `None` matches every state.
+    /// The states that match; `None` matches every state.
     states: Option<Vec<State>>,
     producer_ids: BTreeSet<i64>,
-    /// Only transactions that began before this match.
+    /// If set, only transactions that began before this time match.
     started_before: Option<TimestampMs>,
     pattern: Option<Regex>,
 }
 
 impl ListFilter {
+    /// Builds the filter of a request that arrived at `now`.
+    ///
     /// # Errors
     /// `INVALID_REGULAR_EXPRESSION` for a pattern that is malformed or too large.
     pub fn new(request: &ListTransactionsRequest, now: TimestampMs) -> Result<Self, ErrorCode> {
@@ -45,7 +48,7 @@ impl ListFilter {
         })
     }
 
-    /// The request's state filters that name no state, each once.
+    /// The request's state filters that are not the name of a state, without duplicates.
     pub fn unknown_states(request: &ListTransactionsRequest) -> Vec<String> {
         let is_known = |name: &str| {
             TRANSIENT_STATES.contains(&name) || State::ALL.iter().any(|state| state.name() == name)
@@ -58,7 +61,8 @@ impl ListFilter {
 
 fn whole_match(pattern: &str) -> Option<Regex> {
     let compile = |pattern: &str| RegexBuilder::new(pattern).size_limit(PATTERN_BYTES_MAX).build().ok();
-    // Alone first, because the added group would balance a pattern such as `a)(b`.
+    // The pattern is first compiled alone, because the added group would balance a malformed one
+    // such as `a)(b`.
     (pattern.len() <= PATTERN_LENGTH_MAX).then(|| compile(pattern))??;
     compile(&format!("^(?:{pattern})$"))
 }
@@ -66,9 +70,9 @@ fn whole_match(pattern: &str) -> Option<Regex> {
 /// Figures of one or more coordinators, for metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TransactionCounts {
-    /// Transactional ids.
+    /// The number of transactional ids.
     pub ids: usize,
-    /// Transactions that are ongoing or wait for their markers.
+    /// The number of transactions that are ongoing or wait for their markers.
     pub open: usize,
     /// When the oldest open transaction began.
     pub oldest_start: Option<TimestampMs>,

@@ -24,7 +24,9 @@ pub struct TransactionCoordinator {
     pub(crate) timers: Timers,
 }
 
-/// Records to append. It must be accepted or discarded before the next decision is made.
+/// The records that a request or timer leads to. The caller must accept or discard a decision
+/// before it asks for the next one. Otherwise both would start from the same state, and one could
+/// commit a transaction that the other aborts.
 #[derive(Debug, Default)]
 #[must_use = "a decision has no effect until it is accepted"]
 pub struct Decision {
@@ -45,9 +47,10 @@ impl Decision {
 pub struct Markers {
     /// The producer id and epoch of the control batches.
     pub producer: Producer,
-    /// Commit or abort.
+    /// Whether the transaction is committed; `false` for an abort.
     pub is_commit: bool,
-    /// From version 2, partitions require an epoch above that of the transaction's records.
+    /// The protocol with which the transaction was ended. From version 2, partitions require a
+    /// marker's epoch to be above that of the transaction's records.
     pub version: TransactionVersion,
     /// Each topic of the transaction, with its partition indexes.
     pub topics: Vec<(String, Vec<i32>)>,
@@ -67,6 +70,8 @@ impl TransactionCoordinator {
     }
 
     /// Applies a record of the log. Call [`TransactionCoordinator::on_loaded`] after the last.
+    ///
+    /// Any state may follow any other here, because compaction removes the records between them.
     pub fn apply(&mut self, record: TransactionRecord) {
         let TransactionRecord { transactional_id: id, metadata } = record;
         self.prepared.remove(&id);
@@ -86,6 +91,11 @@ impl TransactionCoordinator {
             self.on_checked(check, &decision.records);
         }
         for record in decision.records {
+            self.assert_legal(&record);
+
+            // Rescheduling compares the record with the current state, which applying it replaces.
+            // Afterwards, a transaction that has just begun would look like one that was already
+            // ongoing, and would never time out.
             self.reschedule(&record, now);
             self.apply(record);
         }
@@ -105,7 +115,9 @@ impl TransactionCoordinator {
         self.prepared.iter()
     }
 
-    /// The markers of a prepared transaction. They may be written only once the log is committed up to its current end.
+    /// The markers of a prepared transaction. They may be written only once the log is committed up
+    /// to its current end. Before that, a new coordinator could lack the prepared record and abort
+    /// a transaction that some partitions already show as committed.
     pub fn markers(&self, transactional_id: &str) -> Option<Markers> {
         let metadata = self.ids.get(transactional_id).filter(|metadata| metadata.state.is_prepared())?;
         Some(Markers {
@@ -116,15 +128,32 @@ impl TransactionCoordinator {
         })
     }
 
-    /// Completes a prepared transaction whose markers are all committed.
+    /// Completes a prepared transaction. All of its markers must be committed: no coordinator
+    /// writes them after this record, so a partition that lost its marker would keep the
+    /// transaction open and block `read_committed` consumers.
     pub fn complete(&self, transactional_id: &str, now: TimestampMs) -> Option<Decision> {
         let metadata = self.ids.get(transactional_id).filter(|metadata| metadata.state.is_prepared())?;
         Some(self.change(transactional_id, metadata.completed(now)))
     }
 
+    /// The decision that gives a transactional id the state `next`.
     pub(crate) fn change(&self, transactional_id: &str, next: TransactionMetadata) -> Decision {
         let known = self.ids.get_key_value(transactional_id);
         let transactional_id = known.map_or_else(|| transactional_id.into(), |(id, _)| Arc::clone(id));
-        Decision { records: vec![TransactionRecord { transactional_id, metadata: Some(next) }], check: None }
+        let record = TransactionRecord { transactional_id, metadata: Some(next) };
+        self.assert_legal(&record);
+        Decision { records: vec![record], check: None }
+    }
+
+    /// Checks a record of this coordinator's own against the current state. It is called before the record is
+    /// written, and again when its decision is accepted, which finds a decision that has become stale.
+    pub(crate) fn assert_legal(&self, record: &TransactionRecord) {
+        let id = &record.transactional_id;
+        let from = self.ids.get(id).map(|metadata| metadata.state);
+        let to = record.metadata.as_ref().map(|metadata| metadata.state);
+        assert!(
+            State::is_legal_transition(from, to),
+            "transactional id {id} must not go from {from:?} to {to:?}"
+        );
     }
 }

@@ -32,7 +32,7 @@ impl Producer {
     /// What requests and responses carry in place of a producer.
     pub const NONE: Self = Self::new(-1, -1);
 
-    /// From the fields of a request or record.
+    /// Builds a producer from the raw fields of a request or record.
     pub const fn new(id: i64, epoch: i16) -> Self {
         Self { id: ProducerId(id), epoch: ProducerEpoch(epoch) }
     }
@@ -77,6 +77,25 @@ impl State {
             Self::PrepareAbort => "PrepareAbort",
             Self::CompleteCommit => "CompleteCommit",
             Self::CompleteAbort => "CompleteAbort",
+        }
+    }
+
+    /// Whether a coordinator may take a transactional id from one state to the other; `None` is an
+    /// id that does not exist. A prepared transaction can only complete with the same result,
+    /// because some of its markers may be written already. An open one is never reset or deleted,
+    /// because its partitions would wait for their markers for ever.
+    pub(crate) fn is_legal_transition(from: Option<Self>, to: Option<Self>) -> bool {
+        use State::*;
+
+        match from {
+            None => to == Some(Empty),
+            // From version 2, a client may abort although no partition was added.
+            Some(Empty | CompleteCommit | CompleteAbort) => {
+                matches!(to, None | Some(Empty | Ongoing | PrepareAbort))
+            }
+            Some(Ongoing) => matches!(to, Some(Ongoing | PrepareCommit | PrepareAbort)),
+            Some(PrepareCommit) => to == Some(CompleteCommit),
+            Some(PrepareAbort) => to == Some(CompleteAbort),
         }
     }
 
@@ -181,8 +200,9 @@ impl TransactionMetadata {
         next
     }
 
-    /// Aborts the ongoing transaction against its producer's will. The markers carry a higher epoch, so that the partitions
-    /// reject whatever that producer still sends.
+    /// Aborts the ongoing transaction after a timeout, or for a new producer. The markers carry a
+    /// higher epoch, so that the partitions reject whatever the old producer still sends. Otherwise
+    /// a late batch would open a transaction there that no marker ends.
     pub(crate) fn fenced(&self, cluster_version: TransactionVersion, now: TimestampMs) -> Self {
         if cluster_version.bumps_epoch() {
             return self.prepared(/* is_commit */ false, cluster_version, now);

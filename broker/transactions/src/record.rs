@@ -35,7 +35,7 @@ impl TransactionRecord {
         self.metadata.as_ref().is_some_and(|metadata| metadata.state == State::Empty)
     }
 
-    /// The topics of the transaction, until it is complete.
+    /// The topics of an ongoing or prepared transaction; none in any other state.
     pub fn topics(&self) -> impl Iterator<Item = &str> {
         self.metadata.iter().flat_map(|metadata| metadata.partitions.0.keys()).map(String::as_str)
     }

@@ -15,32 +15,32 @@ pub enum Request<'a> {
     Init {
         /// The timeout of the producer's transactions.
         timeout_ms: i32,
-        /// The producer that the client was so far, if it is recovering from an error (KIP-360).
+        /// The client's producer id and epoch so far, if it is recovering from an error (KIP-360).
         current: Option<Producer>,
     },
     /// AddPartitionsToTxn and AddOffsetsToTxn.
     AddPartitions {
-        /// The sender.
+        /// The producer id and epoch that the request states.
         producer: Producer,
-        /// Partitions that exist.
+        /// The partitions to add. The caller has checked that they exist.
         partitions: &'a [TopicPartition],
-        /// The protocol that the sender follows.
+        /// The transaction protocol that the request follows.
         version: TransactionVersion,
     },
     /// AddPartitionsToTxn with `verify_only`: a partition leader checks that the client has added the partitions.
     VerifyPartitions {
         /// The producer of the records.
         producer: Producer,
-        /// The partitions that it writes to.
+        /// The partitions that the producer writes to.
         partitions: &'a [TopicPartition],
     },
     /// EndTxn.
     End {
-        /// The sender.
+        /// The producer id and epoch that the request states.
         producer: Producer,
-        /// Commit or abort.
+        /// Whether to commit; `false` aborts.
         is_commit: bool,
-        /// The protocol that the sender follows.
+        /// The transaction protocol that the request follows.
         version: TransactionVersion,
     },
 }
@@ -68,9 +68,11 @@ pub struct Context {
 /// What a request leads to.
 #[derive(Debug)]
 pub enum RequestOutcome {
-    /// Append and accept the decision, and respond once the log is committed up to its end.
+    /// The caller appends and accepts the decision, and responds once the log is committed up to
+    /// its end.
     Decided(Decision, Result<Response, ErrorCode>),
-    /// Decide again with [`Context::unused_producer_id`].
+    /// The caller allocates a producer id, and decides again with it in
+    /// [`Context::unused_producer_id`].
     NeedsProducerId,
 }
 
@@ -150,18 +152,21 @@ fn init(
     context: &Context,
 ) -> Result<Step, RequestRefusal> {
     let Some(known) = known else {
-        // Also for a client whose transactional id has expired.
+        // A client whose transactional id has expired also starts anew, whichever producer it
+        // states.
         let producer = Producer::new(unused_producer_id(context)?.0, 0);
         return success(Some(TransactionMetadata::empty(producer, timeout_ms, context.now)), producer);
     };
 
-    // The client has missed the response that gave it the current epoch.
+    // A retry comes from a client that has missed the response with the current epoch, and so
+    // states the previous one.
     let is_retry = current.is_some_and(|current| {
         let is_rotated = Some(current.id) == known.previous_producer_id && current.is_exhausted();
         (current.id == known.producer.id || is_rotated) && Some(current.epoch) == known.last_epoch
     });
 
-    // Before the state is considered, so that a fenced producer cannot abort its successor's transaction.
+    // This check comes before those of the state. Otherwise a fenced producer that tries to recover
+    // would abort the ongoing transaction of its successor.
     if current.is_some_and(|current| current != known.producer) && !is_retry {
         return Err(ErrorCode::ProducerFenced.into());
     }
@@ -203,7 +208,9 @@ fn check_producer(known: &TransactionMetadata, producer: Producer) -> Result<(),
 
 /// Checks that `producer` may write now.
 fn check_writer(known: &TransactionMetadata, producer: Producer) -> Result<(), ErrorCode> {
-    // A client learns its next producer id before the transaction that exhausted the previous one is complete.
+    // A client learns its next producer id before the transaction that exhausted the previous one
+    // is complete. It needs a retriable error here, where `check_producer` would reject the new id
+    // as unknown.
     if known.state.is_prepared() && producer == known.next_producer() {
         return Err(ErrorCode::ConcurrentTransactions);
     }
@@ -264,7 +271,9 @@ fn end(
     }
 }
 
-/// EndTxn from transaction version 2. The current epoch ends a new transaction, and the one before it is a retry.
+/// EndTxn from transaction version 2. Each end bumps the epoch, so a request with the current epoch
+/// ends a new transaction, and one with the previous epoch is a retry. A delayed retry therefore
+/// cannot end the producer's next transaction.
 fn end_with_epoch_bump(
     known: &TransactionMetadata,
     producer: Producer,
@@ -277,7 +286,8 @@ fn end_with_epoch_bump(
     let is_retry = is_rotated || (producer != known.producer && producer.bumped() == known.producer);
     if is_retry {
         let is_bumped_by_end = known.state.is_commit().is_some() && known.client_version.bumps_epoch();
-        // After a timeout at the last epoch there is none to continue with; InitProducerId assigns a new producer id.
+        // A timeout at the last epoch leaves no epoch to continue with. The client is fenced, and
+        // InitProducerId assigns it a new producer id.
         let can_continue = is_bumped_by_end && known.next_producer().epoch.0 < i16::MAX;
         return if can_continue {
             repeat_end(known, is_commit)
@@ -287,7 +297,8 @@ fn end_with_epoch_bump(
     }
 
     check_writer(known, producer)?;
-    // A client that aborts cannot know whether any of its writes has added a partition.
+    // A commit needs an ongoing transaction, but an abort does not: a client that aborts cannot
+    // know whether any of its writes has added a partition.
     if is_commit && known.state != State::Ongoing {
         return Err(ErrorCode::InvalidTxnState.into());
     }

@@ -1,7 +1,10 @@
-//! The two periodic checks: aborting transactions that have timed out, and deleting transactional ids that have expired.
+//! The two periodic checks: aborting transactions that have timed out, and deleting transactional
+//! ids that have expired.
 //!
-//! A check is scheduled only while it has something to examine, so an idle coordinator has no deadline.
-//! Both use the monotonic clock. The timestamps of records only tell a new coordinator how much time has already passed.
+//! A check is scheduled only while it has something to examine, so an idle coordinator has no
+//! deadline. Both checks use the monotonic clock, so that a step of the wall clock aborts no
+//! transaction. A new coordinator uses the timestamps of the records only to work out how much time
+//! has already passed.
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -55,6 +58,8 @@ impl TransactionCoordinator {
         let id = &record.transactional_id;
         let was_ongoing = self.ids.get(id).is_some_and(|old| old.state == State::Ongoing);
         let is_ongoing = record.metadata.as_ref().is_some_and(|new| new.state == State::Ongoing);
+        // The timeout runs from the start of the transaction. If each added partition renewed it, a
+        // producer could hold back the last stable offset for ever.
         if was_ongoing && is_ongoing {
             return;
         }
@@ -138,7 +143,9 @@ impl TransactionCoordinator {
         let (_, id) = self.ongoing.first().filter(|(timeout_at, _)| *timeout_at < now)?;
         let metadata = Some(self.ids.get(id)?.fenced(version, wall_clock));
         mistakes::inject!(TimedOutTransactionCommits => let metadata = Some(self.ids.get(id)?.prepared(true, version, wall_clock)));
-        Some(TransactionRecord { transactional_id: Arc::clone(id), metadata })
+        let record = TransactionRecord { transactional_id: Arc::clone(id), metadata };
+        self.assert_legal(&record);
+        Some(record)
     }
 
     fn delete_expired(&self, now: Instant) -> Vec<TransactionRecord> {
