@@ -22,7 +22,7 @@ pub struct MayRemove {
 }
 
 impl MayRemove {
-    /// The node.
+    /// The node that may be removed.
     pub fn node(&self) -> NodeId {
         self.node
     }
@@ -54,6 +54,7 @@ pub async fn may_remove<E: Env>(
         *replica_counts.entry(*id).or_default() += 1;
     }
     for voter in voters.iter().filter(|voter| nodes.contains(&voter.id)) {
+        // The entry withholds the proof from a voter, even if it has no replicas.
         replica_counts.entry(voter.id).or_default();
     }
 
@@ -64,11 +65,11 @@ pub async fn may_remove<E: Env>(
 /// A node's state in the cluster metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeState {
-    /// It is an unfenced broker, or an observer of the quorum that has caught up.
+    /// The node is an unfenced broker, or an observer of the quorum that has caught up.
     Active,
-    /// It is a registered broker that is fenced.
+    /// The node is registered as a broker, and fenced.
     Fenced,
-    /// It is not registered.
+    /// The node is not registered as a broker, and is not an observer that has caught up.
     Unregistered,
 }
 
@@ -83,8 +84,8 @@ pub async fn node_state<E: Env>(client: &Client<E>, node: NodeId) -> Result<Node
     Ok(if follows { NodeState::Active } else { NodeState::Unregistered })
 }
 
-/// Unregisters a node, if it is registered. Returns `None` while the node is active, or if it was assigned replicas at
-/// the last moment.
+/// Unregisters a node, if it is registered. Returns `None` while the node is active, or if it was
+/// assigned replicas after the check that gave `proof`.
 pub async fn unregister<E: Env>(
     client: &Client<E>,
     proof: MayRemove,
@@ -97,13 +98,16 @@ pub async fn unregister<E: Env>(
     }
     unregister_controller(client, node).await?;
 
-    // An unregistered broker is assigned no replicas. After this delay, every broker knows of any earlier assignment.
+    // The controller could assign replicas to the broker until it was unregistered, so the first
+    // proof is not enough to delete its volumes. Check again, after a delay in which the broker
+    // that responds learns of any such assignment.
     client.env().sleep(PROPAGATION_DELAY).await;
     let (free, _) = may_remove(client, &[node].into()).await?;
     Ok((!free.is_empty()).then_some(Unregistered { node }))
 }
 
-/// Removes the node's registration as a controller, if it has one and the cluster's level allows that.
+/// Removes the node's registration as a controller, if it has one and the cluster's
+/// `metadata.version` allows that.
 async fn unregister_controller<E: Env>(client: &Client<E>, node: NodeId) -> Result<(), ClientError> {
     if client.metadata_version().await? < Some(UNREGISTERS_CONTROLLERS_FROM) {
         return Ok(());

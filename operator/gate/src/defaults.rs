@@ -3,8 +3,9 @@
 use client::{Client, CreateTopic};
 use env::Env;
 
-/// How many partitions a new topic gets if its request has no number; 1 if the brokers do not say. The controller limits
-/// the partitions of one request, so callers size their requests by this.
+/// How many partitions a new topic gets if its request sets no count; 1 if the brokers do not
+/// report it. The controller limits the partitions of one request, so callers size their requests
+/// by this.
 pub async fn default_partition_count<E: Env>(client: &Client<E>) -> i32 {
     let probe = CreateTopic {
         name: "ottla-default-partitions-probe".to_owned(),

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use model::{Instant, TopicPartition};
 
-/// The pause between two checks of a ready broker, at least and as a multiple of the time that the last check took. A
-/// check reads the metadata of all partitions.
+/// The pause between two checks of a ready broker: its minimum, and its multiple of the time that
+/// the last check took. A check reads the metadata of all partitions, so a large cluster is checked
+/// less often.
 const INTERVAL_MIN: Duration = Duration::from_secs(3);
 const INTERVAL_FACTOR: u32 = 20;
 /// How long a broker that fell behind must stay in sync to be ready again.
@@ -13,8 +14,10 @@ const RECOVERY: Duration = Duration::from_secs(15);
 
 /// The readiness of one broker process, from the results of [`crate::lagging_partition`].
 ///
-/// It is not ready until its replicas are in sync, and whenever it falls behind. A check that fails changes nothing, so
-/// that a lost quorum does not take the remaining brokers out of their Service.
+/// A broker is unready until its replicas are in sync, and again whenever one falls behind. It then
+/// uses up the PodDisruptionBudget, so that a node drain cannot evict a second replica of the same
+/// partition. A check that fails changes nothing, so that a lost quorum does not take the remaining
+/// brokers out of their Service.
 #[derive(Clone, Debug, Default)]
 pub struct Readiness {
     state: State,
@@ -25,13 +28,15 @@ pub struct Readiness {
 enum State {
     #[default]
     Unchecked,
-    /// It has not been in sync since it started.
+    /// The broker has not been in sync since it started.
     CatchingUp(TopicPartition),
     InSync,
-    /// One check found it behind. That may have been a reassignment that ended between two requests.
+    /// One check found the broker behind. The cause may be a reassignment that ended between the
+    /// check's two requests, so one good check makes the broker ready again.
     Suspect(TopicPartition),
+    /// Two checks in a row found the broker behind, or one did while it was recovering.
     Behind(TopicPartition),
-    /// It has been in sync again since then.
+    /// The broker was behind, and has been in sync since this time.
     Recovering(Instant),
 }
 

@@ -56,7 +56,7 @@ impl Layout {
 /// A partition in a [`Layout`].
 #[derive(Clone, Debug)]
 pub struct Partition {
-    /// Its replicas, or the target replicas during a reassignment, with the preferred leader first.
+    /// The replicas, or the target replicas during a reassignment, with the preferred leader first.
     pub replicas: Vec<NodeId>,
     /// The replicas without those that a reassignment is adding.
     pub origin: Vec<NodeId>,
@@ -64,9 +64,9 @@ pub struct Partition {
     pub in_sync: Vec<NodeId>,
     /// The leader.
     pub leader: NodeId,
-    /// The size of its leader's log.
+    /// The size of the leader's log.
     pub bytes: u64,
-    /// The bytes left to copy, if it is being reassigned.
+    /// The bytes left to copy, if the partition is being reassigned.
     pub remaining_bytes: Option<u64>,
 }
 
@@ -80,8 +80,9 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
         }
     }
 
-    // Read before the metadata: a broker that learns late that a reassignment has ended still reports its interim
-    // replicas.
+    // The reassignments are read before the metadata. In the other order, one that ends between the
+    // two requests would be missing from the list, and its old and new replicas together would be
+    // taken for the partition's final replicas.
     let reassigning = client.list_partition_reassignments().await?;
     let ids: Vec<NodeId> = layout.brokers.keys().copied().collect();
     let mut sizes: BTreeMap<(TopicPartition, NodeId), u64> = BTreeMap::new();
@@ -175,6 +176,7 @@ pub async fn start_reassignments<E: Env>(
         let Partition { origin, .. } = layout.partitions.get(topic_partition)?;
         Some((topic_partition, (origin.as_slice(), target.as_slice())))
     });
+    // The throttles come first, or the new replicas would begin to copy at full speed.
     set_throttles(client, &copies.collect(), bytes_per_second).await?;
     if targets.is_empty() {
         return Ok(());
@@ -212,7 +214,7 @@ pub async fn set_throttles<E: Env>(
     alter(client, &throttle_configs(copies, bytes_per_second)).await
 }
 
-/// Returns the errors that [`set_throttles`] would meet. Changes nothing.
+/// Returns the errors with which [`set_throttles`] would fail. Changes nothing.
 pub async fn validate_throttles<E: Env>(
     client: &Client<E>,
     copies: &BTreeMap<&TopicPartition, (&[NodeId], &[NodeId])>,
@@ -242,7 +244,8 @@ fn throttle_configs(
     }
 
     let for_topic = |(topic, lists): (&str, [Vec<String>; 2])| {
-        // Appends, so that the throttles of ongoing reassignments stay.
+        // The lists are appended to, because setting them would remove the throttles of ongoing
+        // reassignments.
         let lists = [LEADER_THROTTLED_REPLICAS, FOLLOWER_THROTTLED_REPLICAS].into_iter().zip(lists);
         let lists = lists.map(|(name, list)| change(name, AlterConfigOp::Append, list.join(",")));
         (ConfigResource::topic(topic), lists.collect())
@@ -291,8 +294,9 @@ pub async fn remove_throttles<E: Env>(
     Ok(!deletions.is_empty())
 }
 
-/// Cordons these brokers, so that the controller places no new partitions on them (KIP-1066). Uncordons them if
-/// `cordoned` is false. A cluster whose level has no cordons is left alone.
+/// Cordons these brokers, so that the controller places no new partitions on them (KIP-1066).
+/// Uncordons them if `cordoned` is false. Nothing is cordoned if the cluster's `metadata.version`
+/// does not support it.
 pub async fn cordon<E: Env>(
     client: &Client<E>,
     brokers: &[NodeId],

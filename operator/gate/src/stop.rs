@@ -14,9 +14,10 @@ use crate::view::{self, View};
 pub struct Stop {
     /// The nodes, which stop at the same time.
     pub nodes: BTreeSet<NodeId>,
-    /// Whether any of them is a broker. Controllers have no partitions, and do not serve requests for topic metadata.
+    /// Whether any of the nodes is a broker. Controllers have no partitions, and do not serve
+    /// requests for topic metadata.
     pub includes_brokers: bool,
-    /// Whether their processes are running. If not, stopping them is always safe.
+    /// Whether the nodes' processes are running. If not, stopping them is always safe.
     pub are_running: bool,
     /// Whether any node of the cluster is ready, as far as the caller knows.
     pub is_any_ready: bool,
@@ -40,22 +41,23 @@ impl MayStop {
 /// Why nodes may not stop now.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StopRefusal {
-    /// Stopping them is unsafe.
+    /// The brokers' responses show that stopping the nodes is unsafe.
     Obstacle(Obstacle),
-    /// The brokers could not be queried.
+    /// The brokers could not be queried, so the stop is not known to be safe.
     Unknown(ClientError),
 }
 
-/// What makes it unsafe to stop some nodes. Its message says what has to happen first.
+/// What makes it unsafe to stop some nodes. The message of an obstacle says what has to happen
+/// first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Obstacle {
     /// A partition would fall below `min.insync.replicas` and reject writes.
     Partition {
         /// The partition.
         topic_partition: TopicPartition,
-        /// The size of its ISR after the stop.
+        /// The size of the partition's ISR after the stop.
         left: usize,
-        /// Its `min.insync.replicas`.
+        /// The topic's `min.insync.replicas`.
         needed: usize,
         /// The replicas that are not in sync now.
         missing: BTreeSet<NodeId>,
@@ -65,7 +67,7 @@ pub enum Obstacle {
     NoSpareReplica {
         /// The first such partition.
         topic_partition: TopicPartition,
-        /// Its replication factor.
+        /// The replication factor of that partition.
         replicas: usize,
         /// The number of such partitions.
         count: usize,
@@ -152,10 +154,13 @@ impl fmt::Display for StopRefusal {
     }
 }
 
-/// Checks with the brokers whether nodes may stop: every partition must keep `min.insync.replicas` in-sync replicas, and
-/// the metadata quorum a caught-up majority. `client` is `None` if there is no address to connect to.
+/// Checks with the brokers whether nodes may stop: every partition must keep `min.insync.replicas`
+/// in-sync replicas, and the metadata quorum a caught-up majority. `client` is `None` if there is
+/// no address to connect to.
 ///
 /// If no node is ready and none can be reached, the cluster is already down, and any node may stop.
+/// Otherwise the restart that repairs such a cluster would wait for ever. Any other error withholds
+/// the proof, because a broker that rejects the check may still be serving clients.
 pub async fn may_stop<E: Env>(client: Option<&Client<E>>, stop: &Stop) -> Result<MayStop, StopRefusal> {
     let proof = MayStop { nodes: stop.nodes.clone() };
     if !stop.are_running {
@@ -209,8 +214,9 @@ pub async fn may_shut_down<E: Env>(
 #[derive(Debug)]
 pub struct MayStartEmpty(());
 
-/// Checks whether a node that lost its volume may start with an empty one: each of its partitions must have another
-/// leader, and the quorum must have a majority without it.
+/// Checks whether a node that lost its volume may start with an empty one. Each of its partitions
+/// must have another leader, or the empty replica could be elected and the others would truncate
+/// their logs to match. The quorum must have a majority without the node.
 pub async fn may_start_empty<E: Env>(client: &Client<E>, node: NodeId) -> Result<MayStartEmpty, StopRefusal> {
     let metadata = client.all_topics().await.map_err(StopRefusal::Unknown)?;
     for (name, topic) in &metadata.topics {
@@ -264,7 +270,8 @@ impl View {
 
     fn quorum_obstacle(&self, stop: &Stop) -> Option<Obstacle> {
         let voters = self.voters.len();
-        // Brokers keep running while a single controller restarts. Stopping a voter that lags does not weaken the quorum.
+        // A single voter can never stop with a majority left, and the brokers keep serving while it
+        // restarts. Stopping a voter that lags does not weaken the quorum.
         let counts = |(id, is_caught_up): (&NodeId, &bool)| *is_caught_up && stop.nodes.contains(id);
         if voters <= 1 || !self.voters.iter().any(counts) {
             return None;

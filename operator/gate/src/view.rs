@@ -26,7 +26,7 @@ pub(crate) struct Partition {
 }
 
 impl Partition {
-    /// Whether it stays writable when it loses a replica.
+    /// Whether the partition has enough replicas to stay writable without one of them.
     pub(crate) fn has_spare_replica(&self) -> bool {
         self.replicas.len() > self.needed
     }
@@ -59,6 +59,8 @@ async fn voters<E: Env>(client: &Client<E>) -> Result<BTreeMap<NodeId, bool>, Cl
 pub(crate) fn is_caught_up(quorum: &Quorum) -> impl Fn(&QuorumReplica) -> bool + use<> {
     let leader = quorum.leader;
     let leader_replica = quorum.voters.iter().find(|voter| voter.id == leader);
+    // The leader's own entry serves as the current time. All of these times are from the leader's
+    // clock, which may differ from this machine's.
     let now_ms = leader_replica.map_or(TimestampMs::NONE, |voter| voter.last_caught_up).0;
     move |replica| {
         let behind_ms = now_ms.saturating_sub(replica.last_caught_up.0);

@@ -51,6 +51,11 @@ pub async fn change_voters<E: Env>(
             VoterChange::Added(*id)
         }
         Some(Step::Remove(QuorumReplica { id, directory_id, .. })) => {
+            let is_replaced = quorum.observers.iter().any(|observer| observer.id == *id);
+            assert!(
+                !desired.contains_key(id) || is_replaced,
+                "controller {id} is removed from the quorum although it is desired and has no replacement"
+            );
             client.remove_voter(*id, *directory_id).await?;
             VoterChange::Removed(*id)
         }
@@ -73,7 +78,9 @@ fn step<'a>(quorum: &'a Quorum, desired: &BTreeSet<NodeId>) -> Option<Step<'a>> 
     let missing: BTreeSet<NodeId> =
         desired.iter().filter(|id| !is_voter(id) && !is_observer(id)).copied().collect();
 
-    // A controller whose disk was replaced is an observer with its new directory id, while the old id is still a voter.
+    // A controller whose disk was replaced is an observer with its new directory id, while the old
+    // id is still a voter. The old voter is removed first, because a node id can be in the quorum
+    // only once.
     let mut observers = quorum.observers.iter().filter(|replica| desired.contains(&replica.id));
     if let Some(joining) = observers.find(|replica| is_caught_up(replica)) {
         return Some(match quorum.voters.iter().find(|voter| voter.id == joining.id) {
@@ -93,7 +100,8 @@ fn step<'a>(quorum: &'a Quorum, desired: &BTreeSet<NodeId>) -> Option<Step<'a>> 
     last.map(|voter| remove(quorum, voter))
 }
 
-/// Removes a voter if a majority of the others has caught up.
+/// Removes a voter if a majority of the others has caught up. Without that majority, the smaller
+/// quorum could commit nothing, not even a change that undoes the removal.
 fn remove<'a>(quorum: &'a Quorum, voter: &'a QuorumReplica) -> Step<'a> {
     let is_caught_up = is_caught_up(quorum);
     let rest = quorum.voters.iter().filter(|other| other.id != voter.id);
