@@ -1,4 +1,22 @@
-//! The coordinators of this broker, which keep their state in the partitions of internal topics that it leads.
+//! The coordinators of this broker, which keep their state in the partitions of internal topics
+//! that it leads.
+//!
+//! There are three kinds: for groups (`__consumer_offsets`), for transactions
+//! (`__transaction_state`) and for the delivery state of share groups (`__share_group_state`). A
+//! group id, transactional id or share key hashes to one partition of its topic, and the leader of
+//! that partition is its coordinator.
+//!
+//! - A *shard* is the state machine of one such partition. It is *loaded* from the log when this
+//!   broker becomes the leader, and *unloaded* when the leadership ends.
+//! - A *decision* is the records and responses that a request or timer leads to. The [runtime]
+//!   appends the records and holds the responses until the records are committed.
+//! - A *marker* is the control batch that ends a transaction in one partition. A *completion* is
+//!   the work of writing all markers of a prepared transaction.
+//! - A *cut* is the moment at which a backup's recovery point notes the group offsets and the ends
+//!   of all partitions. Transaction commits are paused meanwhile.
+//!
+//! The rules are in the crates `coordinator`, `transactions` and `share`. This module connects them
+//! to logs, clocks and other brokers.
 
 mod batcher;
 mod brokers;

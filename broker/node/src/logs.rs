@@ -1,4 +1,23 @@
-//! The logs of a node on disk: directories, recovery, checkpoints, flushing, retention, cleaning and disk failures.
+//! The logs of a node on disk: directories, recovery, checkpoints, flushing, retention, cleaning
+//! and disk failures.
+//!
+//! A *log directory* is an entry of `log.dirs`, and has a subdirectory for the *log* of each
+//! partition.
+//!
+//! - A *flush* makes a log's records durable with fsync. The log's *recovery point* is the offset
+//!   before which all records are flushed. (The recovery points of a backup are unrelated.)
+//! - *Recovery* validates a log from that offset on after a crash. A *clean shutdown marker* lets
+//!   the next start skip it.
+//! - The *checkpoint files* of a log directory store the recovery point, log start offset, high
+//!   watermark and first uncompacted offset of each log.
+//! - *Retention* deletes old segments, the *cleaner* compacts logs, and the *scrub* reads old
+//!   segments to find corruption.
+//! - A log is *retired* when nothing may use it any more. Its directory is then renamed, and
+//!   deleted later.
+//! - A *stray* is a log on disk that the metadata does not assign to this node. It is renamed and
+//!   normally kept, because it may have the only copy of its records.
+//! - A log is *stalled* while a disk call under its lock does not return. Work on many logs skips a
+//!   stalled one and returns to it later, so that one bad file delays no other partition.
 //!
 //! This layer knows nothing of leaders and followers. It reaches each log through its [`LogOwner`].
 
@@ -80,9 +99,10 @@ pub(crate) struct LogManager<E: Env, P> {
     files: Arc<FileCache<E>>,
     flusher: Flusher<P>,
     pub(crate) producers: Arc<ProducerPool>,
-    /// Whether a batch of a new producer was refused within the last minute.
+    /// Whether a batch of a new producer was rejected within the last minute.
     has_refused_producers: AtomicBool,
-    /// `ottla.durability=fsync`.
+    /// Whether `ottla.durability` is `fsync`, so that every write is flushed before it is
+    /// acknowledged.
     pub(crate) flushes_every_write: bool,
     /// Whether any log has ever had `flush.ms`.
     has_timed_flushes: AtomicBool,

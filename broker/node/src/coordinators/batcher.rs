@@ -18,12 +18,14 @@ use crate::context::NodeContext;
 use crate::coordinators::brokers::BrokerConnections;
 use crate::raft::MetadataCache;
 
-/// Requests in flight to one broker, besides the slow ones.
+/// The most requests in flight to one broker, not counting the slow ones.
 const IN_FLIGHT_COUNT_MAX: usize = 3;
-/// When a request is slow, and how many to one broker may be in flight. Each has a connection of its own.
+/// The time after which a request is slow, and how many slow ones may be in flight to one broker.
+/// Each has a connection of its own.
 const SLOW_AFTER: Duration = Duration::from_millis(50);
 const SLOW_COUNT_MAX: usize = 16;
-/// A request has at most this many entries. Each of them searches the whole response.
+/// The most entries in one request. The limit bounds the cost of each entry's search through the
+/// whole response.
 const ENTRY_COUNT_MAX: usize = 256;
 /// No entry is added to a request that has this many partitions.
 const PARTITION_COUNT_MAX: usize = 10_000;
@@ -32,10 +34,11 @@ const PARTITION_COUNT_MAX: usize = 10_000;
 pub(super) trait Entry: Send + Sync + Sized + 'static {
     type Request: wire::Request<Response: Send + Sync> + Send + Sync;
 
-    /// Whether a response could not tell the results of the two apart.
+    /// Whether both entries have the same key, so that one response could not keep their results
+    /// apart.
     fn has_same_key(&self, other: &Self) -> bool;
 
-    /// Whether one request can carry both.
+    /// Whether one request can carry both entries.
     fn combines_with(&self, _other: &Self) -> bool {
         true
     }
@@ -58,14 +61,14 @@ pub(super) struct RequestBatcher<E: Env, T: Entry> {
 /// The entries for one broker.
 struct Queue<T: Entry> {
     waiting: VecDeque<(T, oneshot::Sender<Reply<T>>)>,
-    /// The tasks that send them.
+    /// The number of tasks that send this queue's entries.
     task_count: usize,
-    /// The tasks that wait for a slow response, and have been replaced.
+    /// The number of tasks that wait for a slow response, and have been replaced.
     slow_count: usize,
 }
 
 impl<E: Env, T: Entry> RequestBatcher<E, T> {
-    /// `purpose` is the end of the client id of its connections.
+    /// Creates a batcher. `purpose` becomes the end of the client id of its connections.
     pub(super) fn new(
         node: &Arc<NodeContext<E>>,
         metadata: &Arc<MetadataCache>,
@@ -89,7 +92,8 @@ impl<E: Env, T: Entry> RequestBatcher<E, T> {
         self.node.spawn("send-combined-requests", Arc::clone(self).send_waiting(broker));
     }
 
-    /// Starts a task in place of one whose request is slow. Returns `false` if too many are.
+    /// Starts a task in place of one whose request is slow. Returns `false` if too many requests
+    /// are slow already.
     fn replace_sender(self: &Arc<Self>, broker: NodeId) -> bool {
         let mut queues = self.queues.lock();
         let Some(queue) = queues.get_mut(&broker).filter(|queue| queue.slow_count < SLOW_COUNT_MAX) else {
@@ -130,7 +134,7 @@ impl<T: Entry> Queue<T> {
         Self { waiting: VecDeque::new(), task_count: 0, slow_count: 0 }
     }
 
-    /// Returns whether the caller must start another task.
+    /// Queues an entry, and returns whether the caller must start another task.
     fn push(&mut self, entry: T, sender: oneshot::Sender<Reply<T>>) -> bool {
         self.waiting.push_back((entry, sender));
         let needs_task = self.task_count < IN_FLIGHT_COUNT_MAX;

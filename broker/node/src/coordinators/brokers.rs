@@ -20,7 +20,7 @@ const IDLE_COUNT_MAX: usize = 3;
 pub(crate) struct BrokerConnections<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,
-    /// The end of the client id.
+    /// What the connections are for. It becomes the end of their client id.
     purpose: &'static str,
     idle: Mutex<BTreeMap<NodeId, Vec<Connection<E>>>>,
     failures: PeerFailures,
@@ -68,7 +68,8 @@ impl<E: Env> BrokerConnections<E> {
             () = self.fenced(broker) => Err(ClientError::Invalid(format!("broker {broker} is fenced"))),
         };
 
-        // The other connections may lead to a process that is gone too.
+        // After an error, the idle connections are dropped too, because they may lead to the same
+        // dead process.
         response.inspect_err(|_| drop(self.idle.lock().remove(&broker)))
     }
 

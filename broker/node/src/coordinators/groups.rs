@@ -49,11 +49,11 @@ pub(crate) struct Caller<'a> {
     pub(crate) client_host: String,
     /// Builds the filter of the topics that the client may describe, which its regular expression may match.
     pub(crate) topic_filter: &'a (dyn Fn() -> TopicFilter + Sync),
-    /// Sees the state on which the request is decided.
+    /// Called with the state on which the request is about to be decided, under the shard's lock.
     pub(crate) before_decision: &'a (dyn Fn(&GroupCoordinator, &GroupRequest) + Sync),
 }
 
-/// Says whether a client may see a topic.
+/// A predicate for whether a client may describe a topic.
 pub(crate) type TopicFilter = Box<dyn Fn(&str) -> bool + Send>;
 
 impl<E: Env> Groups<E> {
@@ -125,7 +125,8 @@ impl<E: Env> Groups<E> {
             self.start_job(shard, job, (caller.topic_filter)());
         }
 
-        // A member learns of its partitions with a later heartbeat.
+        // A heartbeat does not wait for the change, because the member learns of its partitions
+        // with a later one.
         let changed = change
             .map(|change| self.start_change(shard, change))
             .filter(|_| !matches!(request, GroupRequest::ShareGroupHeartbeat(_)));
@@ -143,7 +144,9 @@ impl<E: Env> Groups<E> {
         response
     }
 
-    /// Changes the stored state of a share group once its intent is committed, and records the result.
+    /// Changes the stored state of a share group, and records the result. The change starts only
+    /// once the group's record of the intent is committed. Otherwise the next coordinator could
+    /// know nothing of state that was already initialized or deleted.
     fn start_change(
         &self,
         shard: &Arc<Shard<E, GroupCoordinator>>,

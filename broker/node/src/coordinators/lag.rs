@@ -33,7 +33,8 @@ pub struct GroupPositions {
     pub groups: Vec<GroupOffsetsView>,
     /// The share groups. Each offset is the start offset plus the finished records after it, as far as they are known.
     pub share_groups: Vec<GroupOffsetsView>,
-    /// The high watermarks of those of their partitions that other brokers lead, as far as they have responded.
+    /// The high watermarks of the groups' partitions that other brokers lead, as far as those
+    /// brokers have responded.
     pub remote_ends: BTreeMap<Key, i64>,
 }
 
@@ -50,7 +51,8 @@ impl<E: Env> LagReader<E> {
         Self { node: Arc::clone(node), metadata: Arc::clone(metadata), brokers }
     }
 
-    /// The offsets are read first, so that none is beyond the end of its partition.
+    /// Reads the groups' offsets, and then the ends of their partitions. In the other order, a
+    /// group could commit an offset beyond the end that was read, and its lag would be negative.
     pub(crate) async fn read(&self, coordinators: &Groups<E>) -> GroupPositions {
         let env = &self.node.env;
         let image = self.metadata.image();
@@ -93,7 +95,8 @@ impl<E: Env> LagReader<E> {
         }
     }
 
-    /// The high watermarks of those partitions that other brokers lead, as far as they respond.
+    /// The high watermarks of the partitions in `keys` that other brokers lead. A broker that does
+    /// not respond in time is left out.
     pub(crate) async fn remote_ends(&self, keys: BTreeSet<Key>) -> BTreeMap<Key, i64> {
         let image = self.metadata.image();
         let mut by_leader = BTreeMap::<NodeId, Vec<Key>>::new();
@@ -131,7 +134,8 @@ impl<E: Env> LagReader<E> {
     }
 }
 
-/// A consumer's request, because a follower's would get the log end offsets.
+/// Builds the ListOffsets request of a consumer. A follower's request would return log end offsets,
+/// not high watermarks.
 fn request(keys: &[Key]) -> ListOffsetsRequest {
     let partition = |(_, index): &Key| ListOffsetsPartition {
         partition_index: *index,

@@ -83,6 +83,8 @@ async fn append<E: Env>(
     }
 
     let appended = match topic {
+        // The group coordinator must apply the marker too, or the transaction's offsets would stay
+        // pending.
         OFFSETS_TOPIC => groups.runtime.append_marker(partition.topic_partition.partition, marker).await,
         _ => partition.append_marker(&replicas.node.env, marker).await,
     };

@@ -1,4 +1,8 @@
-//! Producer ids: handed out one by one from blocks that the controller allocates, never twice.
+//! Producer ids, which are handed out one by one from blocks that the controller allocates.
+//!
+//! No id is used twice: a partition would take one producer's batches for duplicates of the
+//! other's, and acknowledge them without storing them. The rest of a block is therefore abandoned
+//! at a restart.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -23,13 +27,13 @@ impl<E: Env> ProducerIds<E> {
         Self { node: Arc::clone(node), controller: Arc::clone(controller), block: Default::default() }
     }
 
-    /// The next id. A new block is committed before its first id is used.
+    /// The next unused id. The controller has committed a block before its first id is used.
     pub(crate) async fn next_for_client(&self) -> Result<ProducerId, ErrorCode> {
         let mut block = self.block.lock().await;
         if block.is_empty() {
             *block = self.allocate().await.map_err(|error| {
                 tracing::debug!(%error, "failed to allocate producer IDs; the client retries");
-                // The only error that Java clients before 3.3 retry.
+                // This is the only error that Java clients before 3.3 retry.
                 ErrorCode::CoordinatorLoadInProgress
             })?;
         }

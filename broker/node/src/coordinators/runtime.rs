@@ -1,9 +1,17 @@
-//! The coordinator runtime: runs one [`StateMachine`] for each partition of an internal topic that this broker leads.
+//! The coordinator runtime: runs one [`StateMachine`] for each partition of an internal topic that
+//! this broker leads.
 //!
-//! A request is decided under its shard's lock, its records are appended, and the decision is applied. The responses are sent
-//! once the log is committed up to its end at that moment. That also holds for reads and for decisions without records,
-//! because they reveal what others have just written. A request that waits for other clients, such as JoinGroup, gets its
-//! response from whichever later decision names its token.
+//! A request is decided under its shard's lock, its records are appended, and the decision is
+//! applied. The lock covers all three steps, so the state in memory is always what a replay of the
+//! log would give.
+//!
+//! That state includes records that are not committed yet, and that the next leader may lack. So
+//! the responses are sent only once the log is committed up to its end at the time of the decision.
+//! Reads and decisions without records wait too: they could otherwise report an offset or a
+//! producer epoch that a failover then takes back.
+//!
+//! A request that waits for other clients, such as JoinGroup, gets its response from whichever
+//! later decision has its token.
 
 mod batch;
 mod load;
@@ -29,7 +37,8 @@ use crate::replicas::{Acks, Logs, Partition, PartitionError, ReplicaManager};
 
 pub(super) use state_machine::{EncodedRecord, StateMachine};
 
-/// How long the in-sync replicas may take to fetch a decision, where no config says so.
+/// How long the in-sync replicas may take to fetch a decision, for the topics that have no config
+/// for it.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The shards of one kind of coordinator, and the requests that wait for them.
@@ -52,11 +61,13 @@ pub(super) struct CoordinatorRuntime<E: Env, S: StateMachine> {
 /// One state machine and its partition.
 pub(super) struct Shard<E: Env, S> {
     partition: Arc<Partition<E>>,
-    /// `None` while it is loading. The lock is held while a decision is made and appended.
+    /// The state machine; `None` while it is loading and after it is unloaded. The lock is held
+    /// while a decision is made and appended.
     state: tokio::sync::Mutex<Option<S>>,
     /// Notified when a deadline has become earlier, and when the shard is unloaded.
     deadlines_changed: Notify,
-    /// The end of the records that a list waits for: all but offset commits, which remove nothing from it.
+    /// The offset up to which the log must be committed before groups or transactions are listed.
+    /// Offset commits do not advance it, because they remove nothing from a list.
     listed_end: AtomicI64,
 }
 
@@ -81,7 +92,9 @@ pub(super) struct PendingResponse<'a, E: Env, S: StateMachine> {
     receiver: oneshot::Receiver<S::Response>,
 }
 
-/// The log end at the time of a decision or read, whose result counts once that offset is committed in that epoch.
+/// The log end at the time of a decision or read. The result counts once this offset is committed
+/// in this leader epoch. The offset alone is not enough: after a change of leader, other records
+/// may be committed there.
 #[derive(Clone, Copy)]
 struct LogEnd {
     epoch: LeaderEpoch,
@@ -109,7 +122,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         self.shards.read().values().cloned().collect()
     }
 
-    /// Decides a request and appends its records. The response must name the token that `decide` is given.
+    /// Decides a request and appends its records. The response must carry the token that `decide`
+    /// is given.
     pub(super) async fn write<'a>(
         self: &'a Arc<Self>,
         shard: &Shard<E, S>,
@@ -125,6 +139,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         producer: Option<TransactionalProducer>,
         decide: impl FnOnce(&S, RequestToken, Now) -> S::Decision,
     ) -> Result<PendingResponse<'a, E, S>, WriteError> {
+        // The token is registered before the decision, whose response may be sent before this
+        // function returns.
         let token = RequestToken(self.next_token.fetch_add(1, Ordering::Relaxed));
         let (sender, receiver) = oneshot::channel();
         self.waiting.lock().insert(token, sender);
@@ -183,7 +199,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
 
         let partitions = image.topic(S::TOPIC).into_iter().flat_map(|topic| &topic.partitions);
         let own = self.node.config.node_id;
-        // A broker that is starting or stopping also answers for the partitions that no other could take over.
+        // A broker that is starting or stopping is also responsible for its partitions that have no
+        // leader. They make the list fail, which would otherwise succeed without their entries.
         let is_active = image.cluster.brokers.get(&own).is_some_and(|broker| broker.is_active());
         let led = partitions.filter(|(_, it)| {
             it.leader == own || !is_active && it.leader == model::NodeId::NONE && it.replicas.contains(&own)
@@ -273,15 +290,16 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             deadlines_changed.notify_one();
         }
 
-        // In the simulator, an inline append takes its time before any client hears of it. The caller may be cancelled
-        // here, so the state must already match the log.
+        // In the simulator, an inline append takes its time here, before any client gets a
+        // response. The caller may be cancelled at this await, so it comes after the decision is
+        // applied. Otherwise the log would have records that the state lacks.
         if has_records {
             self.node.env.settle().await;
         }
         result
     }
 
-    /// Returns the offset of the first record, and the log end after the last.
+    /// Appends a batch. Returns the offset of its first record, and the log end after its last.
     async fn append(
         &self,
         partition: &Arc<Partition<E>>,
@@ -304,7 +322,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
 
         let end = LogEnd { epoch: written.epoch, offset: written.info.last_offset.plus(1) };
         if written.info.is_flush_due {
-            // Earlier records are not committed without this flush either, and the caller may never wait for it.
+            // The flush starts here because the caller may never wait for the commit, and the high
+            // watermark cannot pass even earlier records without it.
             drop(self.logs.flush(partition, end.offset));
         }
         Ok((written.info.first_offset, end))

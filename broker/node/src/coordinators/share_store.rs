@@ -121,7 +121,8 @@ impl<E: Env> ShareStore<E> {
             return Ok(());
         }
 
-        // A power loss must not take the new snapshots once the old ones are gone.
+        // The log is flushed before its start advances. Otherwise a power loss could lose the new
+        // snapshots after the old ones are deleted, and their keys would have no state.
         self.logs.flush_all(partition).await.map_err(|_| ErrorCode::KafkaStorageError)?;
         partition.check_leader(LeaderEpoch::NONE)?;
         partition.with(|log| log.delete_records(Some(first_needed))).map_err(|error| error.code())?;

@@ -11,7 +11,7 @@ fn config(name: &str, value: String) -> CreatableTopicConfig {
     CreatableTopicConfig { name: name.to_owned(), value: Some(value) }
 }
 
-/// The transaction state topic as Kafka makes it.
+/// The transaction state topic, with the configs that Kafka gives it.
 pub(crate) fn transactions_topic(node_config: &NodeConfig) -> CreatableTopic {
     let settings = &node_config.transactions;
     CreatableTopic {
@@ -52,7 +52,8 @@ pub(crate) fn share_topic<E: env::Env>(node: &NodeContext<E>) -> CreatableTopic 
             config("cleanup.policy", "delete".to_owned()),
             config("compression.type", "producer".to_owned()),
             config("min.insync.replicas", isr_min.to_string()),
-            // Only pruning may delete records.
+            // Only pruning may delete records. Retention would delete the only snapshot of an idle
+            // key.
             config("retention.bytes", "-1".to_owned()),
             config("retention.ms", "-1".to_owned()),
             config("segment.bytes", segment_bytes.to_string()),
@@ -60,7 +61,7 @@ pub(crate) fn share_topic<E: env::Env>(node: &NodeContext<E>) -> CreatableTopic 
     }
 }
 
-/// The offsets topic as Kafka makes it.
+/// The offsets topic, with the configs that Kafka gives it.
 pub(crate) fn offsets_topic(node_config: &NodeConfig) -> CreatableTopic {
     CreatableTopic {
         name: OFFSETS_TOPIC.to_owned(),

@@ -37,7 +37,9 @@ pub(crate) struct Transactions<E: Env> {
     pub(super) runtime: Arc<CoordinatorRuntime<E, TransactionShard>>,
     /// The transactions that need markers; taken by the task that sends them.
     prepared: Mutex<Option<mpsc::UnboundedReceiver<Arc<Completion>>>>,
-    /// Markers have their own connections: a broker responds in order, and adding a partition may wait for a marker.
+    /// Markers have their own connections. A broker responds in order, and adding a partition may
+    /// wait for a marker, so on a shared connection the marker could queue behind the request that
+    /// waits for it.
     to_leaders: Arc<RequestBatcher<E, WritableTxnMarker>>,
     to_coordinators: Arc<RequestBatcher<E, AddPartitionsToTxnTransaction>>,
     commit_gate: CommitGate,
@@ -78,8 +80,11 @@ impl<E: Env> Transactions<E> {
             let mut completing = None;
             let mut is_paused = false;
             let written = self.runtime.write(&shard, |state, token, now| {
-                // This is checked under the shard's lock. A pause closes the gate and then takes that lock, so it finds
-                // every commit that has passed here.
+                // The gate is checked under the shard's lock. A pause closes the gate and then
+                // takes that lock, so it finds every commit that has passed here. With a check
+                // before the lock, a commit could be decided after the pause has listed the
+                // unfinished ones, and the recovery point could have its marker in only some
+                // partitions.
                 let is_commit = matches!(request, Request::End { is_commit: true, .. });
                 mistakes::inject!(CommitsAreNotPaused => let is_commit = false);
                 if is_commit && self.commit_gate.is_closed(now.instant) {
@@ -146,7 +151,8 @@ impl<E: Env> Transactions<E> {
         counts
     }
 
-    /// `transaction.partition.verification.enable`, which can change at run time.
+    /// Whether `transaction.partition.verification.enable` is set. The config can change at run
+    /// time.
     pub(crate) fn verifies_partitions(&self) -> bool {
         let image = self.replicas.metadata.image();
         let configs = self.replicas.node.configs(&image);

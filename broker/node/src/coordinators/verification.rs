@@ -1,7 +1,12 @@
-//! What a partition's leader needs from the transaction coordinator before the first write of a transaction (KIP-890).
+//! What a partition's leader needs from the transaction coordinator before the first write of a
+//! transaction (KIP-890).
 //!
-//! Older clients add partitions to the transaction themselves, and the leader verifies that they did. With
-//! `transaction.version` 2 the leader adds the partition for them.
+//! The coordinator sends markers only to the partitions that were added to the transaction. A batch
+//! in any other partition, such as one that arrives after an abort, would open a transaction that
+//! no marker ends, or become part of the producer's next one.
+//!
+//! Older clients add partitions to the transaction themselves, and the leader verifies that they
+//! did. With `transaction.version` 2 the leader adds the partition for them.
 
 use env::Env;
 use model::{ErrorCode, ProducerEpoch, ProducerId, TopicPartition};
@@ -23,9 +28,9 @@ pub(crate) struct TransactionalWrite {
 
 /// Whether a write may be appended now.
 pub(crate) enum Admission {
-    /// It may, with this check.
+    /// The write may be appended now, with this check.
     Now(TransactionCheck),
-    /// Only after [`Coordinators::verify`].
+    /// The write may be appended only after [`Coordinators::verify`] has succeeded.
     AfterVerification(VerificationGuard),
 }
 

@@ -17,7 +17,7 @@ use super::PartitionKey;
 /// The logs of a node, in the order of their last change.
 #[derive(Default)]
 pub(crate) struct ChangedLogs {
-    /// The logs by position, and the next position.
+    /// The logs by their position in the list, and the position that the next change gets.
     list: Mutex<(BTreeMap<u64, PartitionKey>, u64)>,
     /// No task has read the entries from this position on.
     unread: AtomicU64,
@@ -29,7 +29,8 @@ pub(crate) struct ChangeEntry {
     last: Option<(u64, Summary)>,
 }
 
-/// What periodic work depends on.
+/// The parts of a log's state on which periodic work depends. A log has changed when its summary
+/// has.
 #[derive(PartialEq)]
 struct Summary {
     checkpoint: LogCheckpoint,
@@ -47,7 +48,8 @@ impl ChangeEntry {
         Self { logs: Arc::clone(logs), last: None }
     }
 
-    /// Called before each release of the lock. `version` changes with the log's configuration.
+    /// Records the log's current state. The owner calls this before each release of the log's lock,
+    /// with a `version` that changes with the log's config.
     pub(crate) fn update<E: Env>(&mut self, key: PartitionKey, log: &Log<E>, version: u32) {
         let now = Summary {
             checkpoint: log.checkpoint(),
@@ -60,7 +62,8 @@ impl ChangeEntry {
             version,
         };
 
-        // A task that reads the list now takes this log's lock afterwards, and so sees the change.
+        // An entry that no task has read yet need not move. A task that reads it from now on visits
+        // the log only after the caller has released the log's lock, and so sees this change.
         if let Some((position, before)) = &mut self.last
             && (*before == now || *position >= self.logs.unread.load(Ordering::Acquire))
         {
@@ -108,7 +111,7 @@ impl Visits {
         due
     }
 
-    /// Makes a log due the next time.
+    /// Makes a log due at the next call of [`Visits::take_due`].
     pub(crate) fn repeat(&mut self, key: PartitionKey) {
         self.repeat_at(key, TimestampMs(i64::MIN));
     }

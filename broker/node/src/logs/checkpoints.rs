@@ -1,7 +1,9 @@
 //! The checkpoint files of a log directory, which store offsets by topic name and partition.
 //!
-//! A topic that is deleted and created again must not inherit the old one's offsets. So [`Checkpoints::forget`] runs
-//! before a log is created: once it has returned, no restart finds an offset of an older log with that name.
+//! A topic that is deleted and created again must not inherit the old one's offsets: the old log
+//! start offset would delete its records, and the old recovery point would let recovery skip
+//! records that were never flushed. So [`Checkpoints::forget`] runs before a log is created. Once
+//! it has returned, no restart finds an offset of an older log with that name.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +28,8 @@ pub(crate) struct Checkpoints {
 /// The offsets that a file should contain.
 struct CheckpointFile {
     offsets: Offsets,
-    /// Whether the file contains exactly these. A failed write may or may not have taken effect.
+    /// Whether the file is known to contain exactly `offsets`. A failed write may or may not have
+    /// taken effect.
     is_certain: bool,
     /// The partitions for which the file may still have a non-zero offset, although `offsets` has none.
     outdated: BTreeSet<TopicPartition>,
@@ -35,7 +38,7 @@ struct CheckpointFile {
 }
 
 impl Checkpoints {
-    /// The files as the last shutdown left them.
+    /// Starts from the contents that the files had at startup.
     pub(crate) fn new(shutdown_state: &Checkpointed) -> Self {
         let file = |which, offsets: &Offsets| {
             (
@@ -75,7 +78,7 @@ impl Checkpoints {
         result
     }
 
-    /// Leaves all other partitions out of the next checkpoints.
+    /// Leaves the partitions that fail `is_kept` out of the next checkpoints.
     pub(super) async fn retain(&self, is_kept: impl Fn(&TopicPartition) -> bool) {
         for (_, file) in &self.files {
             let mut file = file.lock().await;
@@ -85,7 +88,8 @@ impl Checkpoints {
         }
     }
 
-    /// Writes the last offsets of closed logs; `None` for one in another directory. Returns whether that succeeded.
+    /// Writes the final offsets of the closed `logs`, which are `None` for a log in another
+    /// directory. Returns whether all files were written.
     pub(super) async fn write_last<E: Env>(
         &self,
         log_dir: &LogDir<E>,
@@ -120,6 +124,11 @@ impl CheckpointFile {
         log_dir: &LogDir<E>,
         which: OffsetCheckpoint,
     ) -> Result<(), StorageError> {
+        assert!(
+            !self.is_certain || self.outdated.is_empty(),
+            "a checkpoint file counts as current although it may have the offsets of a removed log"
+        );
+
         if !self.is_certain {
             log_dir.write_checkpoint(which, &self.offsets).await?;
             self.is_certain = true;
@@ -136,7 +145,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let _ = self.try_checkpoint(dir, which, &[]).await;
     }
 
-    /// Like [`LogManager::checkpoint`], for a caller that depends on the entries of the `needed` logs.
+    /// Like [`LogManager::checkpoint`], for a caller that depends on the entries of the `needed`
+    /// logs. It waits while one of those logs is stalled, and returns the error of the write.
     pub(crate) async fn try_checkpoint(
         &self,
         dir: &Directory<E>,
@@ -179,7 +189,7 @@ fn report(which: OffsetCheckpoint, error: &StorageError) {
 /// A log's entry in one of the files.
 fn entry(which: OffsetCheckpoint, checkpoint: Option<LogCheckpoint>) -> Option<Offset> {
     let checkpoint = checkpoint?;
-    // As Kafka: a log that starts at 0 needs no entry, nor does one that was never cleaned.
+    // As in Kafka, a log that starts at 0 needs no entry, nor does one that was never cleaned.
     let if_positive = |offset: Offset| (offset.0 > 0).then_some(offset);
     match which {
         OffsetCheckpoint::HighWatermark => Some(checkpoint.high_watermark),

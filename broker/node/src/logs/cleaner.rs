@@ -20,9 +20,10 @@ use super::{LogManager, LogOwner, PartitionKey};
 use crate::context::Turn;
 use crate::raft::MetadataLog;
 
-/// More frequent checks would find nothing new and keep a CPU busy.
+/// The shortest interval between checks. More frequent ones would find nothing new and keep a CPU
+/// busy.
 const CHECK_INTERVAL_MIN: Duration = Duration::from_millis(10);
-/// How often passes and backoffs are looked after, while any log is due.
+/// How often the progress of passes and the ends of backoffs are checked, while any log is due.
 const SUPERVISION_INTERVAL: Duration = Duration::from_secs(1);
 /// One more pass may run beside those that have made no progress for this long.
 const STALL_MAX: Duration = Duration::from_secs(10);
@@ -51,13 +52,13 @@ struct Due {
 
 struct Running {
     pace: Arc<CleanerPace>,
-    /// Its step count, and since when it has had that.
+    /// The step count of the pass, and the time at which that count last changed.
     progress: (u64, Instant),
 }
 
 enum CleaningOutcome {
     Cleaned,
-    /// It is tried again after `log.cleaner.backoff.ms`.
+    /// The pass did not finish, and is tried again after `log.cleaner.backoff.ms`.
     Interrupted,
     Failed {
         backoff: Duration,
@@ -240,7 +241,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             }
             // The log has changed or was deleted meanwhile.
             Ok(false) | Err(ReadError::NotLeader) => CleaningOutcome::Interrupted,
-            // Another log may fit, and free the space for this one.
+            // The backoff lets other logs go first. One of them may fit, and free the space that
+            // this one needs.
             Err(ReadError::Storage(error)) if error.is_transient() && error.is_disk_full() => {
                 tracing::warn!(partition = %partition.topic_partition(), %error,
                     "failed to compact the log for lack of disk space; it keeps all its records, retrying later");
@@ -262,10 +264,17 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     }
 }
 
-/// The offset up to which all replicas of a partition are known to have its records. Leader and followers clean their logs
-/// independently and any of them may lead next, so each decides this from the metadata.
+/// The offset up to which all replicas of a partition are known to have its records. The cleaner
+/// keeps markers and tombstones from there on: a replica that lacks one would never receive it, and
+/// would keep an open transaction or a deleted key for ever.
+///
+/// Leader and followers clean their logs independently and any of them may lead next, so each
+/// decides this from the metadata.
 fn replicated_end<E: Env>(raft: &MetadataLog<E>, partition: &impl LogOwner<E>) -> Offset {
-    // Read first: the high watermark passes a replica only after the metadata has removed it from the ISR.
+    // The high watermark is read before the ISR, because it passes a replica only after the
+    // metadata has removed that replica from the ISR. In the other order, the ISR could shrink and
+    // the high watermark advance between the two reads, and records that the removed replica lacks
+    // would count as replicated.
     let high_watermark = partition.with(|log| log.high_watermark());
     let Some(image) = raft.current_image() else { return Offset(0) };
     let topic = image.topic_by_id(partition.key().0);

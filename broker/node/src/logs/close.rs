@@ -62,7 +62,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         is_clean
     }
 
-    /// `None` for a stalled log, which keeps its last checkpoint. Once one was given up, others are not awaited for long.
+    /// Closes one log. Returns `None` for a stalled log, which keeps its last checkpoint. After the
+    /// first such log, the others get only a short wait, or a failed disk would delay the shutdown
+    /// by `STALL_WAIT_MAX` for each of its logs.
     async fn close_log(&self, mut partition: Arc<P>, has_stalled: &AtomicBool) -> Option<Closed> {
         let env = &self.node.env;
         let topic_partition = partition.topic_partition().clone();
@@ -108,6 +110,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     }
 
     /// Writes the markers that let the next start skip recovery. Returns whether all were written.
+    ///
+    /// Call this only after [`LogManager::close`] has succeeded. With a marker beside an unflushed
+    /// log, a power loss would go unnoticed: the next start would not recover the log, and the
+    /// controller would still count on all of its records.
     pub(crate) async fn mark_clean_shutdown(&self) -> bool {
         for dir in &self.dirs.all {
             if let Err(error) = dir.log_dir.write_clean_shutdown(self.node.epoch()).await {

@@ -23,7 +23,7 @@ const DELETION_COUNT_MAX: usize = 2;
 
 /// One log directory.
 pub(crate) struct Directory<E: Env> {
-    /// Its position in `log.dirs`.
+    /// The position of this directory in `log.dirs`.
     pub(crate) index: usize,
     pub(crate) log_dir: LogDir<E>,
     pub(super) checkpoints: Checkpoints,
@@ -40,7 +40,7 @@ pub(crate) struct LogDirs<E: Env> {
     pub(crate) all: Vec<Directory<E>>,
     /// The directories that AlterReplicaLogDirs has requested for logs that are not there yet.
     pub(crate) requested_dirs: Mutex<BTreeMap<PartitionKey, usize>>,
-    /// A log may have to move.
+    /// Notified when a log may have to move to another directory.
     pub(crate) move_due: Notify,
     /// Notified when a log may be in another directory than the metadata says.
     pub(crate) report_due: Notify,
@@ -101,7 +101,7 @@ impl<E: Env> LogDirs<E> {
         std::iter::once(self.containing(log).index).chain(self.future_of(log).map(|dir| dir.index))
     }
 
-    /// Whether a directory rejects records.
+    /// Whether any directory is full, and so rejects records.
     pub(crate) fn is_any_full(&self) -> bool {
         self.all.iter().any(|dir| dir.log_dir.space().is_full())
     }
@@ -123,8 +123,11 @@ impl LogPlacement {
         Self { counts: Mutex::new(None) }
     }
 
-    /// The directory that has a partition's files, or else should get them. `assigned` is its directory in the metadata,
-    /// which is needed because an empty log has no files.
+    /// The directory that has a partition's files, or else should get them. `assigned` is its
+    /// directory in the metadata, which is needed because an empty log has no files.
+    ///
+    /// Existing files take precedence over everything else. In any other directory the replica
+    /// would start empty.
     pub(super) async fn place<'a, E: Env, P: LogOwner<E>>(
         &self,
         logs: &'a LogManager<E, P>,
@@ -178,8 +181,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         self.node.config.log_dir_name(dir.log_dir.path())
     }
 
-    /// Whether `cordoned.log.dirs` lists a directory and the metadata version supports it. A cordoned directory gets no
-    /// new partitions (KIP-1066).
+    /// Whether `cordoned.log.dirs` lists a directory and the metadata version supports cordons. A
+    /// cordoned directory gets no new partitions (KIP-1066).
     pub(crate) fn is_cordoned(&self, dir: &Directory<E>) -> bool {
         let image = self.metadata.image();
         let cordoned = self.node.configs(&image).broker_value(broker_settings::CORDONED_LOG_DIRS);

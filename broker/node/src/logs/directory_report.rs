@@ -23,7 +23,7 @@ const INTERVAL: Duration = Duration::from_secs(10);
 const PARTITION_COUNT_MAX: usize = 2000;
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// Runs until the node stops.
+    /// Reports the replicas whose directory differs from the metadata, until the node stops.
     pub(crate) async fn report_directories(self: Arc<Self>, channel: Arc<ControllerChannel<E>>) {
         // Each request continues after the previous one, so that rejected partitions do not block the others.
         let mut cursor = None;

@@ -1,5 +1,9 @@
-//! Disk errors. A failed write or fsync stops the node, even if it has other log directories. Operations that fail for
-//! lack of disk space or file descriptors can be retried. A segment that is corrupt, unreadable or lost is queued for repair.
+//! Disk errors, and what each of them leads to.
+//!
+//! A failed write or fsync stops the node, even if it has other log directories: the log's memory
+//! and files may no longer agree, and a repeated fsync can succeed although the kernel has dropped
+//! the data. Operations that fail for lack of disk space or file descriptors can be retried. A
+//! segment that is corrupt, unreadable or lost is queued for repair.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -130,7 +134,8 @@ impl<E: Env> DiskFailures<E> {
 
     fn segment_failed(&self, partition: &TopicPartition, segment: Offset, error: &dyn std::fmt::Display) {
         let mut corrupt = self.corrupt.lock();
-        // Clients retry, and one line is enough.
+        // Only the first failure is logged, because clients retry the read until the segment is
+        // repaired.
         if corrupt.insert(CorruptSegment { topic_partition: partition.clone(), segment }) {
             self.node.metrics.corrupt_segments.set(corrupt.len() as i64);
             tracing::error!(partition = %partition, segment = segment.0, %error, "failed to read segment; repairing it");

@@ -11,7 +11,7 @@ use super::{LogManager, LogOwner};
 const CHECKED_LOG_COUNT_MAX: usize = 100;
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// Checks the logs in turn.
+    /// Checks the files of some logs in each interval, and of all logs in turn.
     pub(super) async fn file_check_loop(self: Arc<Self>) {
         let env = &self.node.env;
         let mut unchecked = Vec::new();
@@ -40,7 +40,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             Err(error) => self.failures.storage_failed(partition.topic_partition(), &error),
         }
 
-        // As after an upgrade, a roll by retention, or a full disk.
+        // The segment list can lack segments after an upgrade, a roll by retention, or a full disk.
+        // A flush adds them.
         if partition.try_with(|log| log.has_unlisted_segments()) == Some(true) {
             self.flush_soon(partition);
         }

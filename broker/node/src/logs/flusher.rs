@@ -21,7 +21,7 @@ const FLUSH_WAIT_MAX: Duration = Duration::from_secs(10);
 /// How many logs of one directory are flushed at once. Each takes a thread, and keeps its files open.
 const FLUSH_CONCURRENCY: usize = 32;
 
-/// The flushes that wait.
+/// The queues and concurrency limits of a node's flushes.
 pub(super) struct Flusher<P> {
     /// A queue for each log directory, and a last one for logs whose stalled lock hides their directory.
     queues: Vec<FlushQueue<P>>,
@@ -114,7 +114,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         loop {
             let next = queue.logs.lock().pop_first();
             match next {
-                // A stalled flush goes on by itself.
+                // After the timeout, a stalled flush continues in its own task, and the queue moves
+                // on.
                 Some((_, partition)) => {
                     drop(env::timeout(&self.node.env, FLUSH_WAIT_MAX, self.flush_all(&partition)).await)
                 }

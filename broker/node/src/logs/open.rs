@@ -102,6 +102,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 Delete the stray directory if it is not needed");
         }
 
+        // The checkpoints have offsets by topic name, so they are valid only for a directory with
+        // this topic's id. For any other, they are removed before the id is written. After a crash
+        // in the other order, the next start would apply an earlier topic's offsets to this log.
         let is_known = on_disk == Some(opening.topic.id);
         if !is_known {
             home.checkpoints.forget(&home.log_dir, std::slice::from_ref(partition)).await?;
@@ -127,7 +130,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         };
 
         let mut log = log.open().await?;
-        // Consumers can go on reading and committing when all brokers are full.
+        // Internal topics may use half of the disk's reserve, so that consumers can go on reading
+        // and committing offsets when all brokers are full.
         let access = if model::is_internal_topic(&partition.topic) {
             ReserveAccess::Half
         } else {
@@ -173,7 +177,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
-    /// Whether another broker leads a partition, and the controller does not count on this broker's records.
+    /// Whether another broker leads a partition, and this broker is in neither the ISR nor the
+    /// eligible leader replicas (ELR). Only then may its log be replaced by an empty one: the
+    /// controller could elect a member of either, which would lose the partition's records.
     fn is_redundant(&self, registration: &PartitionRegistration) -> bool {
         let own_id = self.node.config.node_id;
         self.node.is_registered_in(&self.metadata.image())

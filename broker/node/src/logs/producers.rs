@@ -15,9 +15,10 @@ use crate::context::Turn;
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The least time between two evictions, which visit all producers, and between two warnings.
 const PAUSE: Duration = Duration::from_secs(30);
-/// How long a refusal is reported as a problem.
+/// How long the broker reports a problem after it has rejected a new producer.
 const REFUSAL_SHOWN: Duration = Duration::from_mins(1);
-/// An eviction takes those first that have been idle longest.
+/// The idle times that an eviction tries in turn, so that the producers that have been idle longest
+/// are evicted first.
 const IDLE_TIMES: [Duration; 3] = [Duration::from_hours(6), Duration::from_hours(1), PRODUCER_IDLE_MIN];
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
@@ -69,7 +70,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
-    /// Whether new producers are refused in most partitions, or have just been in one.
+    /// Whether new producers are rejected in most partitions, or have just been rejected in one.
     pub(crate) fn refuses_producers(&self) -> bool {
         self.producers.is_full() || self.has_refused_producers.load(Ordering::Relaxed)
     }

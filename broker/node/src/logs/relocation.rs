@@ -19,7 +19,7 @@ use crate::context::spawn_detached;
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
-    /// Runs until the node stops.
+    /// Carries out the requested moves, until the node stops.
     pub(super) async fn move_logs(self: Arc<Self>) {
         loop {
             let Some((partition, to)) = self.next_move() else {
@@ -62,13 +62,17 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let from = partition.with(|log| self.dirs.containing(log).index);
         let dir = &self.dirs.all[to];
         if from == to {
-            // It was stalled when it was chosen.
+            // The log was stalled when it was chosen, so `next_move` could not see that it is
+            // already there.
             return Ok(());
         }
 
         create_files(&self.node.env, partition).await?;
         let mut relocation = Relocation::begin(&**partition, partition.topic_partition(), &dir.log_dir).await;
         let caught_up = async {
+            // The destination's checkpoints must list the log before the copy can replace it.
+            // Otherwise a restart would find the log there without its offsets, and records before
+            // its log start offset would reappear.
             for which in OffsetCheckpoint::ALL {
                 self.try_checkpoint(dir, which, &[partition.key()]).await?;
             }
@@ -96,7 +100,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     tracing::info!(partition = %partition.topic_partition(), dir = %destination.path().display(),
                         "moved log to another log directory");
                     logs.dirs.report_due.notify_one();
-                    // Reads in progress have its files open.
+                    // The old directory is renamed already. It can be deleted without a delay,
+                    // because reads in progress have its files open.
                     let size_bytes = partition.with(|log| log.size_bytes());
                     logs.remove_later(
                         from,
@@ -104,7 +109,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                         Remains::new(&logs.dirs.all[from], size_bytes, Duration::ZERO),
                     );
                 }
-                // The next start cleans up.
+                // The log has failed, and the copy may already have replaced it. Both stay on disk,
+                // and the next start removes the one that is superseded.
                 Err(LogError::Storage(error)) if !error.is_log_usable => {}
                 _ => logs.remove_later(to, relocation.abort(&*partition), Arc::default()),
             }

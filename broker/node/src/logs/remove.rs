@@ -14,7 +14,7 @@ use super::{Directory, LogManager, LogOwner};
 /// A log that nothing uses any more.
 pub(crate) struct Retired {
     pub(crate) topic_partition: TopicPartition,
-    /// The index of its log directory; unknown if it was never opened.
+    /// The index of the log's directory; `None` if the log was never opened.
     dir: Option<usize>,
     remains: Arc<Remains>,
 }
@@ -22,7 +22,7 @@ pub(crate) struct Retired {
 /// The files of a removed log. They count as reclaimable until this is dropped.
 #[derive(Default)]
 pub(super) struct Remains {
-    /// How long they are kept.
+    /// How long the files are kept before they are deleted.
     delay: Duration,
     size_bytes: u64,
     reclaimable_bytes: Arc<AtomicU64>,
@@ -65,7 +65,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         self.dirs.requested_dirs.lock().remove(&partition.key());
         let (dir, delay_ms) =
             partition.with(|log| (self.dirs.containing(log), log.config().file_delete_delay_ms));
-        // Decided before any log is deleted, or the first to free space would delay the others.
+        // The delay is decided before any log is deleted. Otherwise the first deletion could end
+        // the shortage of space, and the other logs would wait for their full delay.
         let delay_ms = if dir.log_dir.space().is_low() { 0 } else { delay_ms.max(0).unsigned_abs() };
         let remains =
             Remains::new(dir, partition.with(|log| log.size_bytes()), Duration::from_millis(delay_ms));
@@ -74,6 +75,14 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
     /// Renames the directories of retired logs, with one fsync for all, and deletes their files later.
     pub(crate) async fn remove(self: &Arc<Self>, logs: &[Retired]) {
+        // Directories are renamed by partition name, and a new topic may reuse that name.
+        for Retired { topic_partition, .. } in logs {
+            assert!(
+                self.table.at(topic_partition).is_none(),
+                "the directory of {topic_partition} is removed while a log of that name is open"
+            );
+        }
+
         let names: Vec<TopicPartition> = logs.iter().map(|log| log.topic_partition.clone()).collect();
         for home in &self.dirs.all {
             let mut renamed = Vec::new();
@@ -93,10 +102,14 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 self.failures.storage_failed(&first.partition, &error);
             }
 
+            // Files are deleted only after the fsync of the rename. Otherwise a power loss could
+            // bring a directory back under its partition's name with some of its files missing.
             for (dir, remains) in renamed {
                 self.remove_later(home.index, dir, remains);
             }
         }
+        // The offsets are forgotten last. A crash must not leave a log under its name without its
+        // log start offset.
         for dir in &self.dirs.all {
             if let Err(error) = dir.checkpoints.forget(&dir.log_dir, &names).await {
                 tracing::warn!(%error,
@@ -125,6 +138,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         self: &Arc<Self>,
         Directory { index, log_dir, checkpoints, .. }: &Directory<E>,
     ) {
+        // No log may begin to open meanwhile, or its directory could be renamed as a stray while it
+        // is in use.
         let _exclusive = self.unopened.hold().await;
         let is_known = |topic_partition: &TopicPartition| {
             self.table.at(topic_partition).is_some()
@@ -154,7 +169,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                         self.dirs.requested_dirs.lock().insert(partition.key(), *index);
                         self.remove_later(*index, dir, Arc::default());
                     }
-                    // It may be all that is left of a partition.
+                    // The source of the move is missing or empty, so this copy may be all that is
+                    // left of the partition.
                     _ => {
                         tracing::warn!(dir = %dir.name,
                             "found an incomplete copy from a move between log directories, but not its source log; keeping \

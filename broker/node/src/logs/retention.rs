@@ -27,7 +27,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 .await
                 .is_some()
             {
-                // More may be deleted while space is low.
+                // Disk space is low. Retention may then delete more, even from logs that have not
+                // changed.
                 visits.repeat_all();
             }
             let now = env.wall_clock();
@@ -58,7 +59,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Deletes the segments that exceed the retention time or size. Returns `false` if that must be tried again.
     pub(crate) async fn apply_retention(self: Arc<Self>, partition: Arc<P>) -> bool {
         let checkpoint = async {
-            // Any topic may be tiered by the next start. On a full disk, freeing space comes first.
+            // A restart cannot infer the start of a tiered log from its first local segment, and
+            // any topic may be tiered by then. So the new log start offset is checkpointed before
+            // the files are renamed. A failure is ignored, because on a full disk only this
+            // deletion frees the space for the checkpoint.
             if self.node.config.remote.is_some() {
                 let dir = &self.dirs.all[partition.with(|log| self.dirs.containing(log).index)];
                 let _ = self.try_checkpoint(dir, OffsetCheckpoint::LogStart, &[partition.key()]).await;
@@ -80,7 +84,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 true
             }
             Err(error) => {
-                // Not reported if the topic has just been deleted.
+                // `read_failed` ignores the error of a log whose topic has just been deleted.
                 self.failures.read_failed(partition.topic_partition(), &error);
                 false
             }

@@ -10,7 +10,8 @@ use storage::ReadError;
 use super::{LogManager, LogOwner};
 use crate::context::Turn;
 
-/// How often the scrub starts over, which includes the records that this process has written.
+/// How often the scrub starts over. Only then does it verify the records that this process has
+/// written.
 const SCRUB_PERIOD: Duration = Duration::from_secs(7 * 24 * 3600);
 /// How much of a log is checked at once.
 const CHECK_BYTES: u64 = 1 << 20;
@@ -54,7 +55,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
     }
 
-    /// Goes from the oldest segment to the newest, because each one's state follows from that of the previous one.
+    /// Checks the transaction state of each segment, from the oldest to the newest, because each
+    /// one's state follows from that of the previous one.
     async fn scrub_transactions(&self, partition: &P) {
         let mut from = Offset(0);
         while let Some((segment, size_bytes)) = partition.with(|log| log.underived_segment_from(from)) {

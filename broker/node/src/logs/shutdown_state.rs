@@ -14,7 +14,7 @@ pub(crate) struct ShutdownState {
     /// The broker epoch at the last shutdown, if all directories have a clean shutdown marker with the same one, and no
     /// log was lost since. Only then does the controller count on this broker's records.
     pub(crate) previous_epoch: Option<BrokerEpoch>,
-    /// One for each log directory.
+    /// The checkpoints of each log directory, in the order of `log.dirs`.
     pub(crate) checkpointed: Vec<Checkpointed>,
 }
 
@@ -28,7 +28,9 @@ pub(crate) struct Checkpointed {
 }
 
 impl ShutdownState {
-    /// Reads the checkpoints, and removes the clean shutdown markers so that a crash from now on leads to recovery.
+    /// Reads the checkpoints, and removes the clean shutdown markers. This must happen before any
+    /// log is written: with a marker left in place, a later crash would count as a clean shutdown,
+    /// and no log would be recovered.
     pub(crate) async fn read_and_clear<E: Env>(log_dirs: &[LogDir<E>]) -> Result<ShutdownState, FileError> {
         let mut shutdown_state = ShutdownState { is_clean: true, ..ShutdownState::default() };
         for log_dir in log_dirs {
@@ -69,7 +71,8 @@ impl ShutdownState {
         self.checkpointed.iter().flat_map(|dir| dir.high_watermarks.clone()).collect()
     }
 
-    /// Logs each partition that had records and whose directory is gone or emptied. Returns whether there is one.
+    /// Logs each partition that had records and whose directory is missing or empty. Returns
+    /// whether there is one.
     fn report_lost_logs<E: Env>(&self, log_dirs: &[LogDir<E>]) -> bool {
         let mut has_lost_logs = false;
         for Checkpointed { recovery_points, log_starts, .. } in &self.checkpointed {
@@ -87,7 +90,8 @@ impl ShutdownState {
     }
 }
 
-/// Treats a corrupt checkpoint as missing. Only for files whose loss just makes recovery or cleaning take longer.
+/// Treats a corrupt checkpoint file as missing, so that the node can still start. Recovery or
+/// cleaning then takes longer, and without its log start offset a log starts at its first segment.
 fn or_none<T>(read: Result<T, FileError>) -> Result<Option<T>, FileError> {
     match read {
         Ok(offsets) => Ok(Some(offsets)),

@@ -16,7 +16,8 @@ use crate::context::Turn;
 /// How often a volume is measured, and how often at most when it fills quickly.
 const MEASURE_INTERVAL: Duration = Duration::from_secs(1);
 const MEASURE_INTERVAL_MIN: Duration = Duration::from_millis(5);
-/// The most disk space that a log directory preallocates against other programs.
+/// The maximum size of the ballast: a file that a log directory preallocates, and deletes when the
+/// volume is full. It leaves the node some space even if another program has filled the volume.
 const BALLAST_BYTES_MAX: u64 = 8 << 20;
 /// The smallest size that a limit of the metadata log is lowered to.
 const METADATA_LIMIT_BYTES_MIN: u64 = 1 << 20;
@@ -58,7 +59,7 @@ fn fit_metadata_log(config: &mut NodeConfig, reserve_bytes: u64) {
     config.metadata_segment_bytes = segment_bytes.min(config.metadata_segment_bytes.into()) as u32;
 }
 
-/// A volume that reports no size has no reserve.
+/// Measures the volume of a log directory. A volume that reports no size has no reserve.
 async fn measure<E: Env>(env: &E, log_dir: &LogDir<E>, config: &NodeConfig) -> SpaceMeasurement {
     let written_bytes = log_dir.space().written_bytes();
     let usage = env.disk().usage(log_dir.path()).await.unwrap_or_else(|error| {
@@ -112,7 +113,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let config = &self.node.config;
         let dir = &self.dirs.all[index];
 
-        // Unknown at first: the previous process may have left one.
+        // Whether a ballast exists is unknown at first, because the previous process may have left
+        // one.
         let mut has_ballast = None;
         loop {
             let mut measured = measure(env, &dir.log_dir, config).await;
@@ -163,8 +165,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         dir.deletions.acquire().await
     }
 
-    /// Whether a log that was found at startup is to be deleted instead of kept as a stray: the directory is short of
-    /// space, and the topic was deleted. Only metadata that knows the directory is evidence of that.
+    /// Whether a log that was found at startup is to be deleted instead of kept as a stray: the
+    /// directory is short of space, and the topic was deleted. A topic that is missing from the
+    /// metadata counts as deleted only if this broker is registered there with this directory.
+    /// Metadata that was lost or is still loading lacks topics whose records are needed.
     pub(super) fn must_delete_stray(&self, log_dir: &LogDir<E>, topic_id: Option<Uuid>) -> bool {
         let image = self.metadata.image();
         let own = image.cluster.brokers.get(&self.node.config.node_id);

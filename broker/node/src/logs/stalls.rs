@@ -11,9 +11,9 @@ use crate::context::STALL_CHECK_INTERVAL;
 
 /// With this many stalled calls, the cause is taken to be the directory and not their files.
 pub(crate) const STALLED_CALL_COUNT_MAX: usize = 3;
-/// How long periodic work waits for one log. That log's task then goes on alone.
+/// How long periodic work waits for one log. The work on that log then continues in its own task.
 pub(super) const LOG_WAIT_MAX: Duration = Duration::from_secs(1);
-/// A stall is logged once two checks in a row have seen one.
+/// How often stalls are checked for. A stall is logged once two checks in a row have seen one.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Whether a further write in the log's directory would only occupy another thread.

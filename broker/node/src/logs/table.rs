@@ -12,7 +12,8 @@ struct Topic<P> {
     partitions: BTreeMap<i32, Arc<P>>,
 }
 
-/// The open logs. It is deterministic: nothing depends on the order of the hash maps.
+/// The open logs. No result depends on the order of the hash maps, so that the simulator stays
+/// deterministic.
 pub(crate) struct LogTable<P> {
     table: RwLock<Table<P>>,
 }
@@ -61,17 +62,21 @@ impl<P> LogTable<P> {
         table.by_id.get(&topic).map(|topic| topic.partitions.values().cloned().collect()).unwrap_or_default()
     }
 
-    /// Adds a partition.
+    /// Adds a partition, which must not be in the table yet.
     pub(crate) fn insert(&self, topic_partition: TopicPartition, topic_id: Uuid, partition: Arc<P>) {
         let mut table = self.table.write();
         let TopicPartition { topic, partition: PartitionIndex(number) } = topic_partition;
         table.insert_count += 1;
         table.ids.insert(topic.clone(), topic_id);
         let entry = table.by_id.entry(topic_id);
-        entry
+        let replaced = entry
             .or_insert_with(|| Topic { name: topic, partitions: BTreeMap::new() })
             .partitions
             .insert(number, partition);
+        assert!(
+            replaced.is_none(),
+            "partition {number} of topic {topic_id} has two open logs on the same files"
+        );
     }
 
     /// How many partitions there are.

@@ -50,7 +50,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             config.backup_interval = Some(tiering(&effective).upload_interval.min(limit));
         }
 
-        // Retention must not delete what a restore brings back.
+        // Retention is off during a restore and while a retention hold lasts. Restored records keep
+        // their timestamps, so retention could delete them as soon as they are back.
         if image.is_restoring() || image.is_hidden_name(topic) || configs.is_retention_held(topic) {
             config.retention_ms = None;
             config.retention_bytes = None;
@@ -107,7 +108,7 @@ fn log_config(
     }
 }
 
-/// Keeps the sums of times in range.
+/// The upper bound of upload intervals and delays, so that adding one to a time cannot overflow.
 const UPLOAD_WAIT_MAX: Duration = Duration::from_hours(24 * 365);
 
 fn tiering(topic: &EffectiveConfig) -> Tiering {

@@ -13,10 +13,11 @@ use super::ShutdownState;
 /// They are offline until a retry succeeds. Other partitions are served meanwhile.
 #[derive(Default)]
 pub(crate) struct Unopened {
-    /// The topic id and shutdown state of each.
+    /// The topic id of each unopened log, and the shutdown state with which it is to be opened.
     partitions: Mutex<BTreeMap<TopicPartition, (Uuid, Arc<ShutdownState>)>>,
-    /// When those with an unreadable file are tried again.
+    /// When each log with an unreadable file is tried again.
     retry_at: Mutex<BTreeMap<TopicPartition, Instant>>,
+    /// The partitions whose directory a task is opening or removing.
     busy: tokio::sync::watch::Sender<BTreeSet<TopicPartition>>,
     /// Held while partitions are added, removed or given a role. After startup, no holder waits for a disk.
     changes: tokio::sync::Mutex<()>,
@@ -33,7 +34,7 @@ impl Unopened {
         self.partitions.lock().keys().cloned().collect()
     }
 
-    /// Those that may be retried at `now`.
+    /// The unopened logs that may be retried at `now`.
     pub(crate) fn due(&self, now: Instant) -> Vec<TopicPartition> {
         let mut retry_at = self.retry_at.lock();
         retry_at.retain(|_, due| *due > now);
@@ -80,7 +81,9 @@ impl Unopened {
         self.partitions.lock().remove(partition).is_some()
     }
 
-    /// Whether a task is opening or removing the log with this name. No other may until it has ended.
+    /// Whether a task is opening or removing the log with this name. No other task may start until
+    /// that one has ended: the removal of a deleted topic's log could otherwise rename the
+    /// directory of a new topic with the same name.
     pub(crate) fn is_busy(&self, partition: &TopicPartition) -> bool {
         self.busy.borrow().contains(partition)
     }
@@ -100,7 +103,8 @@ impl Unopened {
     pub(crate) async fn idle(&self) {
         loop {
             let _ = self.busy.subscribe().wait_for(BTreeSet::is_empty).await;
-            // The holder may be about to start more.
+            // The holder of the lock may have cleared the last name, and be about to mark others as
+            // busy.
             let _exclusive = self.hold().await;
             if self.busy.borrow().is_empty() {
                 return;

@@ -14,13 +14,14 @@ use super::{Caller, Groups, OFFSETS_TOPIC, TopicFilter};
 use crate::coordinators::runtime::Shard;
 use crate::replicas::Logs;
 
-/// The last version that names topics.
+/// The version of OffsetCommit for restored offsets, which identifies topics by name.
 const COMMIT_VERSION: i16 = 8;
 const CONCURRENT_COMMITS: usize = 64;
 
 impl<E: Env> Groups<E> {
-    /// Checks that the request's groups are empty. Then commits its offsets, or else returns the next page, which is empty
-    /// at the end.
+    /// Handles CopyGroupOffsets. The request's checked groups must have no members. A request with
+    /// restored offsets commits them; any other gets the next page of offsets, which is empty at
+    /// the end.
     pub(crate) async fn copy_offsets(
         &self,
         logs: &Logs<E>,
@@ -69,7 +70,7 @@ impl<E: Env> Groups<E> {
         self.current_page(&shard, request, &image).await
     }
 
-    /// As an administrator would, so the retention of the offsets starts anew.
+    /// Commits restored offsets as an administrator would, so their retention starts anew.
     async fn commit(
         &self,
         shard: &Arc<Shard<E, GroupCoordinator>>,

@@ -26,7 +26,8 @@ use crate::replicas::connect_to_broker;
 
 const BACKOFF_MIN: Duration = Duration::from_millis(10);
 const BACKOFF_MAX: Duration = Duration::from_secs(30);
-/// The last versions that name one group, and topics by name.
+/// The versions of the requests that move offsets. They are for one group, and identify topics by
+/// name.
 const OFFSET_FETCH_VERSION: i16 = 7;
 const OFFSET_COMMIT_VERSION: i16 = 8;
 
@@ -39,7 +40,8 @@ pub(super) struct OffsetMover<E: Env> {
 }
 
 impl<E: Env> Groups<E> {
-    /// Partitions were added to the offsets topic. Shards that are still loading look for misplaced offsets afterwards.
+    /// Starts to move misplaced offsets, after partitions were added to the offsets topic. Shards
+    /// that are still loading do so once they are loaded.
     pub(crate) fn on_partitions_added(&self) {
         for shard in self.runtime.shards() {
             self.node.spawn("move-offsets", OffsetMover::new(self).run(shard));
@@ -57,7 +59,7 @@ impl<E: Env> OffsetMover<E> {
         }
     }
 
-    /// Returns when the shard has no misplaced offsets, or is not loaded.
+    /// Moves the shard's misplaced offsets. Returns when it has none left, or is not loaded.
     pub(super) async fn run(mut self, shard: Arc<Shard<E, GroupCoordinator>>) {
         let mut backoff = BACKOFF_MIN;
         let mut reported = BTreeSet::new();
@@ -118,6 +120,8 @@ impl<E: Env> OffsetMover<E> {
             let missing = missing_offsets(connection, group_id, &offsets, limit).await?;
             commit(connection, group_id, &missing, limit).await?;
             moved_count += missing.len();
+            // The old offsets are deleted only after the new coordinator has committed them. A
+            // crash in between leaves both copies, where the other order would leave none.
             let deleted = self.runtime.write(shard, |state, _, _| state.on_offsets_moved(group_id, &offsets));
             deleted.await.map_err(|_| unavailable("the old offsets cannot be deleted"))?;
         }
@@ -143,7 +147,8 @@ fn coordinator_of(group_id: &str, image: &MetadataImage) -> Option<NodeId> {
     (leader != NodeId::NONE).then_some(leader)
 }
 
-/// Those of `offsets` for which the coordinator has none. Its own are newer.
+/// The `offsets` for which the new coordinator has no committed offset. One that it has is newer,
+/// and overwriting it would move the group back.
 async fn missing_offsets<'a, E: Env>(
     connection: &Connection<E>,
     group_id: &str,

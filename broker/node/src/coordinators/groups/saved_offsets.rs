@@ -1,7 +1,8 @@
 //! Reads the offsets of one partition of `__consumer_offsets` for a recovery point, in pages.
 //!
-//! A consistent point takes them as they were at its cut. Commits are paused then, so the offsets are only noted, which
-//! copies nothing, and are read afterwards.
+//! A consistent point needs the offsets as they were at its cut. Transaction commits are paused
+//! then, so the offsets are only *noted*: the coordinator keeps a snapshot, which copies nothing.
+//! The pages are read from that snapshot after the pause.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -142,7 +143,8 @@ fn last_key(request: &CopyGroupOffsetsRequest) -> OffsetKey<'_> {
     (&request.after_group, &request.after_topic, request.after_partition)
 }
 
-/// A partition may still have groups that belong to another one, since partitions were added to the topic.
+/// Whether a group belongs to this partition of the offsets topic. After partitions were added to
+/// the topic, a partition may still store groups that belong to another one.
 fn is_in_partition(group: &str, index: PartitionIndex, image: &MetadataImage) -> bool {
     image
         .topic(OFFSETS_TOPIC)
@@ -175,7 +177,7 @@ fn share_partitions<'a>(
     })
 }
 
-/// The first of the offsets after the request's last one. `shared` are those of share groups.
+/// The page that follows the request's last key. `shared` has the start offsets of share groups.
 fn page(
     committed: &OffsetsSnapshot,
     shared: impl Iterator<Item = GroupOffset>,

@@ -20,9 +20,10 @@ use crate::replicas::Partition;
 const PRODUCE_VERSION: i16 = 13;
 /// The size limit of a batch with a coordinator's own state, unless `max.message.bytes` is higher.
 const STATE_BATCH_BYTES_MAX: u64 = 16 << 20;
-/// More records are not compressed, because they could not be validated under the shard's lock.
+/// The size above which records are not compressed, because validating them under the shard's lock
+/// would take too long.
 const COMPRESSED_BYTES_MAX: usize = 256 << 10;
-/// Under a memory limit, a batch with state takes at most one in this many bytes of it.
+/// Under a memory limit, a batch with state may take at most the limit divided by this.
 const MEMORY_LIMIT_DIVISOR: u64 = 16;
 /// How often a group or transactional id whose batches are rejected again and again is logged.
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);

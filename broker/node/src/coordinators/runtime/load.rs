@@ -16,8 +16,9 @@ use crate::replicas::Partition;
 const LOAD_RETRY: Duration = Duration::from_millis(100);
 
 impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
-    /// Starts to load a partition of this runtime's topic. Until that is done, requests get `COORDINATOR_LOAD_IN_PROGRESS`.
-    /// The future of `after_load` runs once the shard is loaded, or loading has been given up.
+    /// Starts to load a partition of this runtime's topic. Until that is done, requests get
+    /// `COORDINATOR_LOAD_IN_PROGRESS`. The future of `after_load` runs once the shard is loaded, or
+    /// loading has been abandoned.
     pub(crate) fn on_elected<F: Future<Output = ()> + Send + 'static>(
         self: &Arc<Self>,
         partition: &Arc<Partition<E>>,
@@ -26,6 +27,12 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if partition.topic_partition.topic != S::TOPIC {
             return;
         }
+
+        assert!(
+            !self.is_unloading(partition),
+            "this broker leads {} again while a request may still use the state of its last leadership",
+            partition.topic_partition
+        );
 
         let shard = Arc::new(Shard {
             partition: Arc::clone(partition),
@@ -58,7 +65,9 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         });
     }
 
-    /// Whether a request may still decide on the state of an earlier leadership. It must not be able to append.
+    /// Whether a request may still decide on the state of an earlier leadership. The broker must
+    /// not lead the partition again until that has ended. The request's append would succeed, with
+    /// records that ignore what other leaders have written meanwhile.
     pub(crate) fn is_unloading(&self, partition: &Partition<E>) -> bool {
         partition.topic_partition.topic == S::TOPIC
             && self.unloading.lock().contains(&partition.topic_partition.partition)
@@ -101,7 +110,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             tracing::info!(partition = %shard.partition.topic_partition, record_count, load_ms, "loaded the coordinator's state");
         }
 
-        // Do not serve state that other replicas may still lack.
+        // The loaded state may include records that other replicas still lack, and that the next
+        // leader would not have. It is served only once all of it is committed.
         let end = shard.partition.with(|log| log.log_end_offset());
         while !shard.partition.is_committed(end) {
             if shard.partition.leader_epoch().is_none() {
@@ -118,7 +128,9 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     }
 }
 
-/// Replays the whole log, and returns the number of records.
+/// Replays the whole log, and returns the number of records. It reads beyond the high watermark,
+/// because a new leader's may still be below records that the previous coordinator has
+/// acknowledged.
 async fn apply_log<E: Env>(
     partition: &Partition<E>,
     state: &mut impl StateMachine,

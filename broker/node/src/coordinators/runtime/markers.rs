@@ -10,13 +10,18 @@ use super::{CoordinatorRuntime, Shard, StateMachine};
 use crate::replicas::{LeaderAppend, Partition, PartitionError};
 
 impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
-    /// Appends a marker and applies it, in log order with the shard's decisions. The caller waits for its commit.
+    /// Appends a marker and applies it. The caller waits for its commit.
+    ///
+    /// Both steps happen under the shard's lock. Otherwise a decision could be appended after the
+    /// marker but applied before it, and the state would differ from what the next coordinator
+    /// loads.
     pub(crate) async fn append_marker(
         &self,
         partition: PartitionIndex,
         marker: TransactionMarker,
     ) -> Result<LeaderAppend, PartitionError> {
-        // Also while the shard is loading, this error makes the transaction coordinator retry.
+        // `NotLeader` makes the transaction coordinator retry, so it is also the error while the
+        // shard is loading.
         let shard = self.shard(partition).ok_or(PartitionError::NotLeader)?;
         let mut locked = shard.state.lock().await;
         let state = locked.as_mut().ok_or(PartitionError::NotLeader)?;

@@ -12,7 +12,8 @@ use super::{CoordinatorRuntime, Shard, StateMachine};
 /// How long a request waits for the internal topic to appear in this broker's metadata, and how often it checks.
 const TOPIC_WAIT_MAX: Duration = Duration::from_millis(250);
 const TOPIC_WAIT_STEP: Duration = Duration::from_millis(5);
-/// After a wait in vain, requests do not wait for this long, so that one with many keys waits only once.
+/// After a wait has timed out, requests do not wait for this long, so that one with many keys waits
+/// only once.
 const TOPIC_WAIT_PAUSE: Duration = Duration::from_secs(1);
 
 impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
@@ -21,14 +22,16 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         self.shards.read().get(&partition).cloned()
     }
 
-    /// The shard that owns `key`. A broker that FindCoordinator names never responds with `NOT_COORDINATOR` only because
-    /// it is still opening the partition.
+    /// The shard that owns `key`. An elected leader that is still opening the partition returns
+    /// `COORDINATOR_LOAD_IN_PROGRESS`, because after `NOT_COORDINATOR`, FindCoordinator would only
+    /// send the client back to it.
     pub(crate) async fn shard_of(
         &self,
         key: &str,
         image: &MetadataImage,
     ) -> Result<Arc<Shard<E, S>>, ErrorCode> {
-        // Only brokers use the share coordinator, and a restore needs it.
+        // Groups and transactions wait for the end of a restore. The share coordinator is exempt:
+        // only brokers use it, and the restore needs it.
         if self.node.is_restoring(image) && S::TOPIC != crate::coordinators::SHARE_TOPIC {
             return Err(ErrorCode::CoordinatorLoadInProgress);
         }

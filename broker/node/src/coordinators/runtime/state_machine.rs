@@ -10,7 +10,7 @@ use wire::{DecodeError, EncodeError};
 /// A record's key and value; no value is a tombstone.
 pub(crate) type EncodedRecord = (Bytes, Option<Bytes>);
 
-/// The state of one partition of an internal topic. It does no I/O and reads no clock.
+/// The state of one partition of an internal topic. A state machine does no I/O and reads no clock.
 pub(crate) trait StateMachine: Send + Sync + 'static {
     /// The internal topic.
     const TOPIC: &'static str;
@@ -36,10 +36,11 @@ pub(crate) trait StateMachine: Send + Sync + 'static {
     /// Applies a transaction marker, while loading or once it is appended.
     fn replay_marker(&mut self, producer_id: ProducerId, is_commit: bool);
 
-    /// The whole log is applied and committed.
+    /// Called once the whole log is applied and committed.
     fn on_loaded(&mut self, now: Now);
 
-    /// This broker has stopped leading. Returns the responses for the requests that still wait.
+    /// Called when this broker has stopped leading. Returns the responses for the requests that
+    /// still wait.
     fn on_unloaded(self) -> Vec<(RequestToken, Self::Response)>;
 
     /// The records to append as one batch; there may be none.
@@ -48,9 +49,10 @@ pub(crate) trait StateMachine: Send + Sync + 'static {
     /// The group or transactional id of a decision's first record, for warnings.
     fn key_of(decision: &Self::Decision) -> &str;
 
-    /// Whether the records are a client's data, such as offset commits. `max.message.bytes` limits those, and the node's
-    /// limit for state all others. Requests that list groups or transactions do not wait for client data to commit, so it must
-    /// not remove anything from such a list.
+    /// Whether the records are a client's data, such as offset commits. `max.message.bytes` limits
+    /// client data, and the node's higher limit applies to all other records. Requests that list
+    /// groups or transactions do not wait for client data to commit, so it must not remove anything
+    /// from such a list.
     fn is_client_data(decision: &Self::Decision) -> bool;
 
     /// Applies a decision whose records start at `first_offset`. Returns `None` if it has no responses.

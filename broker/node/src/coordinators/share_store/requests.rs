@@ -44,7 +44,8 @@ impl<R: StateApi> Entry for QueuedOperation<R> {
         self.key.group_id == other.key.group_id
     }
 
-    /// A state batch takes as much memory as a partition.
+    /// The weight of this entry in a request. A state batch takes as much memory as a partition, so
+    /// it counts as one.
     fn partition_count(&self) -> usize {
         if let Operation::Write(change) = &self.operation { 1 + change.batches.len() } else { 1 }
     }

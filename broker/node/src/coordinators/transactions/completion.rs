@@ -1,6 +1,16 @@
-//! Completes prepared transactions: writes their markers to the leaders of their partitions, then records the completion.
+//! Completes prepared transactions: writes their markers to the leaders of their partitions, then
+//! records the completion.
 //!
-//! Each transaction has one task, which retries until it has succeeded or this broker is no longer the coordinator.
+//! 1. The prepared record is committed. Before that, the next coordinator could lack it and decide
+//!    on the other result.
+//! 2. Each partition commits its marker. A marker carries the leader epoch of the coordinator's
+//!    partition, so that a partition rejects a former coordinator once it has seen a newer one.
+//! 3. The completion is appended. Until then, any new coordinator repeats step 2, which is
+//!    harmless. After it, none does, so a missing marker would leave the transaction open in its
+//!    partition.
+//!
+//! Each transaction has one task, which retries until it has succeeded or this broker is no longer
+//! the coordinator.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -60,8 +70,8 @@ impl<E: Env> Transactions<E> {
         }
     }
 
-    /// Succeeds when nothing is left to do for this broker. `remaining` keeps the partitions without a marker between
-    /// attempts.
+    /// Makes one attempt, and succeeds when nothing is left to do for this broker. Between
+    /// attempts, `remaining` keeps the partitions that still lack their marker.
     async fn try_to_complete(
         &self,
         groups: &Groups<E>,
@@ -90,6 +100,10 @@ impl<E: Env> Transactions<E> {
         }
         result?;
 
+        assert!(
+            remaining.is_empty(),
+            "the transaction of {id} is completed while {remaining:?} lack its marker"
+        );
         let mut attempts = 0;
         let record_completion = self.runtime.write_each(&shard, |state, now| {
             attempts += 1;
@@ -97,11 +111,12 @@ impl<E: Env> Transactions<E> {
             Some(state.decision(decision, None, now))
         });
         record_completion.await;
-        // After a successful append the runtime asks for a second decision.
+        // `write_each` calls the closure a second time only if the first append has succeeded.
         if attempts > 1 { Ok(()) } else { Err("its completion could not be appended".to_owned()) }
     }
 
-    /// Groups partitions by their leader, which may be [`NodeId::NONE`]. Those of deleted topics need no marker.
+    /// Groups partitions by their leader, which may be [`NodeId::NONE`]. The partitions of deleted
+    /// topics need no marker, and are left out.
     fn by_leader(&self, topics: Topics) -> BTreeMap<NodeId, Topics> {
         // A topic that is being restored under the name of a deleted one needs no marker.
         let image = self.replicas.metadata.visible_image();
@@ -121,7 +136,8 @@ impl<E: Env> Transactions<E> {
         by_leader
     }
 
-    /// Fails with the partitions that still need their marker, and the reason for one of them.
+    /// Writes the markers of the partitions that one broker leads. The error has the partitions
+    /// that still need their marker, and the reason for one of them.
     async fn send_markers(
         &self,
         groups: &Groups<E>,

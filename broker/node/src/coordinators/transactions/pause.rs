@@ -1,7 +1,12 @@
 //! Delays the commits of transactions while a recovery point notes where its partitions end.
 //!
-//! Only EndTxn with a commit waits, before it is decided. Records, aborts and all other requests go on. A pause ends by
-//! itself, so a backup's coordinator that fails or hangs delays no commit for longer than it has asked.
+//! Markers reach a transaction's partitions at different times. Without the pause, a point could
+//! have the commit marker in one partition and not in another, and a restore would show half of the
+//! transaction.
+//!
+//! Only EndTxn with a commit waits, before it is decided. Records, aborts and all other requests go
+//! on. A pause ends by itself, so a backup's coordinator that fails or hangs delays no commit
+//! beyond the limit that it has requested.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -45,7 +50,8 @@ impl CommitGate {
 }
 
 impl<E: Env> Transactions<E> {
-    /// Fails if a commit has lacked markers for `limit`. A pause would most likely wait for it in vain.
+    /// Fails if a commit has lacked markers for `limit`. A pause would most likely time out waiting
+    /// for that commit, and delay all others for nothing.
     pub(crate) async fn require_no_stalled_commit(&self, limit: Duration) -> Result<(), String> {
         let mut commits = self.loaded_shards().await.into_iter().flat_map(|shard| shard.unfinished_commits);
         let now = self.replicas.node.env.now();
@@ -65,10 +71,12 @@ impl<E: Env> Transactions<E> {
     ) -> Result<Vec<(PartitionIndex, LeaderEpoch)>, String> {
         let env = &self.replicas.node.env;
         let since = env.now();
-        // Pauses in a row would add up.
+        // A pause is never extended, or a commit could wait for several of them in a row.
         if self.commit_gate.is_closed(since) {
             return Err("another recovery point is delaying the commits".to_owned());
         }
+        // The gate closes before the unfinished commits are listed. In the other order, a commit
+        // decided between the two steps would be neither delayed nor awaited.
         self.replace_pause(Some(Pause { cut_id, since, until: since + limit }));
 
         let draining = async {
@@ -82,7 +90,8 @@ impl<E: Env> Transactions<E> {
         drained.ok_or_else(|| format!("the markers of committed transactions took longer than {limit:?}"))
     }
 
-    /// Ends a pause. It fails unless that has lasted until now.
+    /// Ends the pause of a cut. Fails if the pause has already expired or was replaced, because
+    /// commits may then have been decided while the offsets were noted.
     pub(crate) fn resume_commits(&self, cut_id: i64) -> Result<(), String> {
         let is_own = self.commit_gate.0.borrow().is_some_and(|pause| pause.cut_id == cut_id);
         let has_lasted = is_own && self.commit_gate.is_closed(self.replicas.node.env.now());
@@ -101,7 +110,8 @@ impl<E: Env> Transactions<E> {
         }
     }
 
-    /// Leaves out a partition that is loading or has lost its leadership. The backup's coordinator notices the gap.
+    /// The shards that are loaded. A partition that is loading or has lost its leadership is left
+    /// out, and the backup's coordinator notices that it is missing.
     async fn loaded_shards(&self) -> Vec<LoadedShard> {
         let reads = self.runtime.shards().into_iter().map(|shard| async move {
             let partition = shard.partition();

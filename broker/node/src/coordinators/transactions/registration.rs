@@ -18,7 +18,7 @@ pub(crate) struct TransactionPartitions<'a> {
     pub(crate) transactional_id: &'a str,
     pub(crate) producer: Producer,
     pub(crate) partitions: &'a [TopicPartition],
-    /// Only check that the client has added them.
+    /// Whether to only check that the client has added the partitions, instead of adding them.
     pub(crate) verify_only: bool,
 }
 

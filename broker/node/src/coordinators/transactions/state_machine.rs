@@ -35,21 +35,23 @@ pub(crate) struct TransactionShard {
     completions: HashMap<Arc<str>, Arc<Completion>>,
 }
 
-/// A prepared transaction on its way to being complete. It is valid only for the shard that holds this very value, so
-/// that a task from before a change of leader never acts on a later transaction.
+/// A prepared transaction whose markers are being written. A completion is valid only while its
+/// shard holds this same allocation, so that a task from before a change of leader never acts on a
+/// later transaction.
 pub(super) struct Completion {
     pub(super) transactional_id: Arc<str>,
-    /// The partition that stores it. If partitions were added to the topic since, the id now belongs to another one.
+    /// The partition of `__transaction_state` that stores the transaction. It cannot be computed
+    /// from the id, which hashes to another one if partitions were added to the topic since.
     pub(super) partition: PartitionIndex,
-    /// Until when requests wait for it. Later ones fail at once, so that one unavailable partition does not delay the
-    /// other transactions on a connection again and again.
+    /// The time until which requests wait for the completion. Later ones fail at once, so that one
+    /// unavailable partition does not delay the other transactions on a connection again and again.
     pub(super) wait_until: Instant,
     /// When the transaction was prepared or loaded.
     pub(super) since: Instant,
     is_complete: watch::Sender<bool>,
 }
 
-/// A decision, with the response and the circumstances that belong to it.
+/// A decision, with its response and the `transaction.version` and time at which it was made.
 pub(crate) struct ShardDecision {
     decision: Decision,
     reply: Option<Reply>,
@@ -128,7 +130,7 @@ impl StateMachine for TransactionShard {
         TransactionRecord::decode(key, value).map(|record| self.coordinator.apply(record))
     }
 
-    /// This topic's own records are never part of a transaction.
+    /// Does nothing, because this topic's own records are never part of a transaction.
     fn replay_marker(&mut self, _: ProducerId, _: bool) {}
 
     fn on_loaded(&mut self, now: Now) {
@@ -139,7 +141,8 @@ impl StateMachine for TransactionShard {
         }
     }
 
-    /// Every response is already waiting for its commit.
+    /// Returns no responses. No request waits in this state machine: each response is already
+    /// waiting for its commit.
     fn on_unloaded(self) -> Vec<Reply> {
         Vec::new()
     }
@@ -186,7 +189,7 @@ impl StateMachine for TransactionShard {
     }
 }
 
-/// What a client is told when a record could not be appended or committed.
+/// The error for a client whose record could not be appended or committed.
 pub(super) fn write_error(error: ErrorCode) -> ErrorCode {
     match error {
         ErrorCode::NotCoordinator | ErrorCode::NotLeaderOrFollower | ErrorCode::KafkaStorageError => {
