@@ -25,4 +25,5 @@ pub mod steps;
 pub mod tally;
 pub mod timing;
 pub mod toolchains;
+pub mod wait;
 pub mod yaml;

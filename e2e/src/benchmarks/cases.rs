@@ -19,7 +19,7 @@ use crate::harness::clients::probe::Probe;
 use crate::harness::cluster::SETTINGS;
 use crate::harness::context::Context;
 use crate::harness::host::usage::{self, Cpu};
-use crate::harness::process;
+use crate::harness::wait;
 
 /// One case of the suite.
 pub struct Case {
@@ -482,7 +482,7 @@ fn start_and_idle(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
     broker.create_topic(TOPIC, 1, &[])?;
     // Apache Kafka may advertise a leader before the replica has become the leader.
     let mut probe = broker.probe()?;
-    process::wait_for("the first record", Duration::from_secs(30), || {
+    wait::until("the first record", Duration::from_secs(30), || {
         Ok(probe.produce(TOPIC, 0, &batch::batch(0, &[b"first"])).ok())
     })?;
     let (volume, ..) = broker.stop(&[])?;
@@ -583,7 +583,7 @@ pub fn measure(broker: &Broker, load: Load) -> Result<Measured> {
     let started = Instant::now();
     let mut client = load.start()?;
     let mut client_cpu = Cpu::default();
-    process::wait_for("the load to end", Duration::from_secs(600), || {
+    wait::until("the load to end", Duration::from_secs(600), || {
         // Keep the last reading before the client exits.
         if let Ok(cpu) = usage::cpu(client.id()) {
             client_cpu = cpu;

@@ -21,7 +21,7 @@ use crate::harness::cluster::workload::{self, Producer};
 use crate::harness::compat::librdkafka::Librdkafka;
 use crate::harness::context::Context;
 use crate::harness::host::usage::{self, Cpu};
-use crate::harness::process;
+use crate::harness::wait;
 
 /// The size of each host's sparse disk image.
 const DISK_BYTES: u64 = 16 << 30;
@@ -76,7 +76,7 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
         cluster.wait_until_in_sync()?;
         let took = started.elapsed();
         // The controller may not have fenced a node that was down only briefly.
-        process::wait_for_slowly("the leaders to return", Duration::from_secs(60), || {
+        wait::until_slowly("the leaders to return", Duration::from_secs(60), || {
             Ok(cluster.elect_preferred_leaders(TOPIC).ok())
         })?;
         Ok(took)
@@ -202,7 +202,7 @@ pub fn large_failover(context: &Context, kind: Kind, scale: Scale, settings: &st
     let active = cluster.active_controller()?;
     let killed = Instant::now();
     let controller_after = kill_controller(&mut cluster, active)?;
-    process::wait_for_slowly("other leaders", Duration::from_secs(120), || {
+    wait::until_slowly("other leaders", Duration::from_secs(120), || {
         let leaders = cluster.leaders(&format!("{TOPIC}-{}", topic_count - 1));
         Ok(leaders.is_ok_and(|leaders| !leaders.contains(&active)).then_some(()))
     })?;

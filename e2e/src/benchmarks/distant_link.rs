@@ -15,9 +15,9 @@ use crate::harness::cluster::wan::brokers::Brokers;
 use crate::harness::cluster::wan::{Line, Site, Wan};
 use crate::harness::context::Context;
 use crate::harness::host::usage;
+use crate::harness::mirror::TARGET_CLUSTER_ID;
 use crate::harness::mirror::worker::{Worker, mirror_maker2, offset_preserving};
-use crate::harness::mirror::{LIMIT, TARGET_CLUSTER_ID, eventually};
-use crate::harness::process;
+use crate::harness::wait::{self, LIMIT, eventually};
 
 pub const SHARE: [&str; 4] = [
     "distant source, OffsetPreserving",
@@ -140,12 +140,12 @@ impl<'a> Setup<'a> {
 
         let mut probe = target.probe()?;
         let interval = Duration::from_millis(20);
-        let first = process::wait_every(interval, "the first copied record", LIMIT, || {
+        let first = wait::until_every(interval, "the first copied record", LIMIT, || {
             Ok(probe.list_offset(&copy, 0, -1).ok().filter(|end| *end > 0))
         })?;
         let started = Instant::now();
         let mut resident_bytes_max = 0;
-        let end = process::wait_every(interval, "the copy", LIMIT, || {
+        let end = wait::until_every(interval, "the copy", LIMIT, || {
             resident_bytes_max = resident_bytes_max.max(usage::memory(worker.process.id())?.resident);
             let end = probe.list_offset(&copy, 0, -1)?;
             let is_complete = end as usize >= self.batch_count * RECORDS_PER_BATCH;

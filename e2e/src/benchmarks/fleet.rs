@@ -18,7 +18,7 @@ use crate::harness::host::usage;
 use crate::harness::kubernetes::operator_fixture::{Fixture, NAMESPACE, PodBroker, running_pod_status};
 use crate::harness::process::{self, Process};
 use crate::harness::toolchains::require;
-use crate::harness::yaml;
+use crate::harness::{wait, yaml};
 
 /// The deadline of every wait. Creating 20,000 topics takes a quarter of an hour on two slow cores.
 const LIMIT: Duration = Duration::from_secs(1800);
@@ -132,7 +132,7 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let started = Instant::now();
     fixture.start_operator()?;
     let http = fixture.operator_http()?;
-    process::wait_for("the operator to be ready", LIMIT, || Ok(http::get(http, "/readyz").ok()))?;
+    wait::until("the operator to be ready", LIMIT, || Ok(http::get(http, "/readyz").ok()))?;
     report("restart: time until the operator is ready and leads", started.elapsed().as_secs_f64(), "s");
     wait_metric(&fixture, "topics", size.topics + 1)?;
     report("restart: time until it has read all topics", started.elapsed().as_secs_f64(), "s");
@@ -166,7 +166,7 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
 fn start_pod(fixture: &Fixture, api: &Api, cluster: &str, broker: &PodBroker) -> Result<()> {
     let namespace = format!("/api/v1/namespaces/{NAMESPACE}");
     let pod = format!("{namespace}/pods/{cluster}-nodes-1");
-    process::wait_for_slowly(&pod, LIMIT, || Ok(api.request("GET", &pod, "").ok()))?;
+    wait::until_slowly(&pod, LIMIT, || Ok(api.request("GET", &pod, "").ok()))?;
     // A restarted operator would apply an object again that another field manager has changed.
     api.request(
         "PATCH",
@@ -222,7 +222,7 @@ fn apply(context: &Context, fixture: &Fixture, topics: impl Iterator<Item = Stri
 /// Waits until the operator's metric counts `count` ready resources. Listing them would slow down the API server.
 fn wait_metric(fixture: &Fixture, what: &str, count: usize) -> Result<()> {
     let line = format!("ottla_operator_{what}{{state=\"ready\"}} {count}\n");
-    process::wait_every(Duration::from_secs(1), &format!("{count} {what}"), LIMIT, || {
+    wait::until_every(Duration::from_secs(1), &format!("{count} {what}"), LIMIT, || {
         Ok(http::get(fixture.operator_http()?, "/metrics")
             .is_ok_and(|page| page.contains(&line))
             .then_some(()))
@@ -272,12 +272,11 @@ struct Api {
 impl Api {
     fn open(context: &Context, fixture: &Fixture) -> Result<Api> {
         let port = Port::reserve()?;
-        let mut proxy = Command::new(fixture.kubernetes().kubectl_path());
+        let mut proxy = fixture.kubernetes().instance.kubectl_command();
         proxy.args(["proxy", "--port", &port.number().to_string()]);
-        proxy.env("KUBECONFIG", fixture.kubernetes().kubeconfig());
         let proxy = Process::spawn("kubectl proxy", &mut proxy, &context.scratch("proxy")?.join("log"))?;
         let api = Api { address: (Ipv4Addr::LOCALHOST, port.number()).into(), _proxy: (proxy, port) };
-        process::wait_for("kubectl proxy", Duration::from_secs(30), || {
+        wait::until("kubectl proxy", Duration::from_secs(30), || {
             Ok(api.request("GET", "/version", "").ok())
         })?;
         Ok(api)
@@ -324,7 +323,7 @@ impl Api {
             let before = self.count(is_list)?;
             let crd = format!("/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{plural}.ottla.dev");
             self.request("PATCH", &crd, r#"{"spec": {"names": {"categories": ["ottla", "relisted"]}}}"#)?;
-            process::wait_for_slowly(&format!("all {plural} to be listed again"), LIMIT, || {
+            wait::until_slowly(&format!("all {plural} to be listed again"), LIMIT, || {
                 Ok((self.count(is_list)? - before >= count.div_ceil(PAGE_SIZE) as f64).then_some(()))
             })?;
         }

@@ -11,7 +11,7 @@ use super::events::Plan;
 use super::{Reading, Scale, load};
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::context::Context;
-use crate::harness::process;
+use crate::harness::wait;
 
 pub const TIME: &str = "time, with its start";
 pub const CPU: &str = "broker CPU, with its start";
@@ -88,7 +88,7 @@ fn start_until(
 ) -> Result<(Broker, Vec<Reading>)> {
     let started = Instant::now();
     let mut broker = volume.launch(context, kind)?;
-    process::wait_every(Duration::from_millis(50), "the broker's work", LIMIT, || {
+    wait::until_every(Duration::from_millis(50), "the broker's work", LIMIT, || {
         broker.alive().map(|()| is_done(&broker).then_some(()))
     })?;
     let readings = vec![

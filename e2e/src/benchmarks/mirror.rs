@@ -20,11 +20,12 @@ use super::{Reading, Scale};
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::context::Context;
 use crate::harness::host::usage;
+use crate::harness::mirror::TARGET_CLUSTER_ID;
 use crate::harness::mirror::clients::Clients;
 use crate::harness::mirror::maker::MirrorMaker;
 use crate::harness::mirror::worker::{self, Worker};
-use crate::harness::mirror::{TARGET_CLUSTER_ID, eventually};
-use crate::harness::process::{self, Process};
+use crate::harness::process::Process;
+use crate::harness::wait::{self, eventually};
 
 /// The names of one figure in the modes `MirrorMaker2` and `OffsetPreserving`.
 macro_rules! by_mode {
@@ -213,7 +214,7 @@ impl Bench<'_> {
             );
             Ok(())
         })?;
-        process::wait_every(Duration::from_millis(25), "the copy", COPY_LIMIT, || {
+        wait::until_every(Duration::from_millis(25), "the copy", COPY_LIMIT, || {
             let copied = self.clients.ends(&self.target, &flow.copy)?;
             Ok(copied.iter().zip(&ends).all(|(copied, end)| copied >= end).then_some(()))
         })

@@ -19,7 +19,8 @@ use crate::harness::clients::http;
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::host::usage;
-use crate::harness::process::{self, Process};
+use crate::harness::process::Process;
+use crate::harness::wait;
 
 pub const LOAD: &str = "start to first lookup";
 pub const MEMORY: &str = "peak VmRSS beyond the schemas' text";
@@ -104,7 +105,7 @@ fn start(context: &Context, broker: &Broker, count: u64) -> Result<Start> {
     let started = Instant::now();
     let mut registry =
         Process::spawn("registry", command.arg("--config").arg(dir.join("properties")), &dir.join("log"))?;
-    let last = process::wait_for("the last schema", LIMIT, || Ok(look_up(count - 1).ok()))?;
+    let last = wait::until("the last schema", LIMIT, || Ok(look_up(count - 1).ok()))?;
     let load = started.elapsed();
     ensure!(last == schema(count - 1), "the last schema is {last}");
 

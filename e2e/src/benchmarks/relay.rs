@@ -12,7 +12,8 @@ use crate::harness::cluster::member::Member;
 use crate::harness::cluster::nodes::{COUNT, Cluster};
 use crate::harness::context::Context;
 use crate::harness::host::usage::{self, Cpu};
-use crate::harness::process::{self, Process};
+use crate::harness::process::Process;
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(600);
 
@@ -92,7 +93,7 @@ pub fn measure(
 /// Starts a relay, and returns once it has printed `awaited`.
 fn run_until(command: &mut Command, awaited: &str, log: &Path) -> Result<Process> {
     let mut relay = Process::spawn("ottla-relay", command, log)?;
-    process::wait_for(&format!("a relay to print '{awaited}'"), LIMIT, || {
+    wait::until(&format!("a relay to print '{awaited}'"), LIMIT, || {
         let status = relay.status()?;
         let log = std::fs::read_to_string(relay.log())?;
         ensure!(status.is_none(), "a relay has exited: {log}");

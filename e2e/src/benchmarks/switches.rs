@@ -1,6 +1,5 @@
 //! What a promotion and a failback of a mirror link cost.
 
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
@@ -15,8 +14,9 @@ use super::{Reading, Scale};
 use crate::harness::broker::{Broker, CLUSTER_ID, Kind};
 use crate::harness::context::Context;
 use crate::harness::mirror::worker::{Worker, offset_preserving};
-use crate::harness::mirror::{LIMIT, TARGET_CLUSTER_ID, start_broker};
-use crate::harness::process;
+use crate::harness::mirror::{TARGET_CLUSTER_ID, start_broker};
+use crate::harness::ottla::Ottla;
+use crate::harness::wait::{self, LIMIT};
 
 pub const OUTAGE: &str = "outage of a promotion";
 pub const COPIED: &str = "records that a failback copies";
@@ -74,7 +74,7 @@ fn promotion(context: &Context, main: &Broker, standby: &Broker, count: usize) -
     worker.configure(&file)?;
 
     let logged = |text: &str, count| {
-        process::wait_every(Duration::from_millis(20), text, LIMIT, || {
+        wait::until_every(Duration::from_millis(20), text, LIMIT, || {
             Ok((std::fs::read_to_string(worker.process.log())?.matches(text).count() >= count)
                 .then(Instant::now))
         })
@@ -98,9 +98,8 @@ fn failback(
         Worker::start(context, &offset_preserving("dr", &main.bootstrap(), &standby.bootstrap(), TOPIC))?;
     wait_until_copied(&worker, 1)?;
     worker.stop()?;
-    let mut fail_over = Command::new(context.cli()?);
-    fail_over.args(["mirror", "fail-over", "dr", "--yes", "-b", &standby.bootstrap()]);
-    process::run("ottla", &mut fail_over, LIMIT)?.success("ottla mirror fail-over")?;
+    let fail_over = Ottla::new(context)?.words("mirror fail-over dr --yes");
+    fail_over.bootstrap_server(&standby.bootstrap()).run()?;
     fill(main, DIVERGED_COUNT)?;
     fill(standby, DIVERGED_COUNT)?;
 

@@ -22,7 +22,7 @@ use super::{Reading, Scale, load};
 use crate::harness::broker::{Broker, Kind};
 use crate::harness::clients::batch;
 use crate::harness::context::Context;
-use crate::harness::process;
+use crate::harness::wait;
 
 pub const EXTRA_CPU: &str = "extra broker CPU with uploads";
 pub const REPLICA: &str = "new replica in sync, 10 GiB tiered";
@@ -111,7 +111,7 @@ fn add_replica(leader: &Broker) -> Result<Duration> {
     with_client(leader, |client| async move {
         Ok(client.alter_partition_reassignments(&target, true).await.pop().context("no outcome")?.1?)
     })?;
-    process::wait_every(Duration::from_millis(20), "the new replica to join the ISR", LIMIT, || {
+    wait::until_every(Duration::from_millis(20), "the new replica to join the ISR", LIMIT, || {
         let in_sync =
             with_client(
                 leader,

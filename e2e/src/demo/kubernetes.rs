@@ -127,7 +127,7 @@ impl Cluster {
             Some(path) => Ok(path),
             None => build(context),
         };
-        let kubectl = program("kubectl", kubernetes::kubectl)?;
+        let kubectl = program("kubectl", kubernetes::kubectl_program)?;
         let mut version = Command::new(&kubectl);
         version.args(["version", "--request-timeout=5s"]);
         if !process::run("kubectl", &mut version, LIMIT)?.status.success() {

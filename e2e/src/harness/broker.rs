@@ -20,6 +20,7 @@ use anyhow::{Context as _, Result, bail};
 use super::context::Context;
 use super::process::{self, Output, Process};
 use super::programs::Build;
+use super::wait;
 use crate::harness::broker::kafka::Release;
 use crate::harness::clients::probe::Probe;
 use crate::harness::host::port::Port;
@@ -304,7 +305,7 @@ impl Broker {
             bail!("creating topic {name} failed with error code {error}");
         }
 
-        process::wait_for("the topic's leaders", REQUEST_LIMIT, || {
+        wait::until("the topic's leaders", REQUEST_LIMIT, || {
             let metadata = probe.metadata(Some(&[name]))?;
             let ready = metadata.topics.iter().any(|topic| {
                 topic.name == name
@@ -350,7 +351,7 @@ impl Broker {
     }
 
     fn wait_ready(&mut self) -> Result<()> {
-        process::wait_for("the broker to become ready", START_LIMIT, || {
+        wait::until("the broker to become ready", START_LIMIT, || {
             self.alive()?;
             Ok(ready(self.volume.address()).then_some(()))
         })

@@ -40,10 +40,11 @@ use clap::{Subcommand, ValueEnum};
 use self::instance::{Instance, Registry};
 pub use self::pki::KeyRotation;
 use self::supervisor::Request;
-pub use self::tools::{helm, kubectl};
+pub use self::tools::{helm, kubectl_program};
 pub use self::version::Version;
 use super::context::Context;
 use super::process::{self, Output, ProcessId};
+use super::wait;
 use crate::harness::toolchains::require;
 
 const DEFAULT_NAME: &str = "e2e";
@@ -139,7 +140,7 @@ pub fn command(command: Command, context: impl FnOnce() -> Result<Context>) -> R
         }
         Command::Tools => {
             let context = context()?;
-            println!("{}", tools::prepare(&context, Version::selected()?)?.kubectl().display());
+            println!("{}", tools::prepare(&context, Version::selected()?)?.kubectl_path().display());
             println!("{}", tools::helm(&context)?.display());
             Ok(())
         }
@@ -224,12 +225,18 @@ impl Kubernetes {
     }
 
     pub fn kubectl_path(&self) -> PathBuf {
-        self.instance.record.tools.kubectl()
+        self.instance.record.tools.kubectl_path()
     }
 
     /// Runs `kubectl` to completion.
     pub fn kubectl(&self, arguments: &[&str]) -> Result<Output> {
         self.instance.kubectl(arguments, Stdio::null(), KUBECTL_LIMIT)
+    }
+
+    /// Runs `kubectl` in a namespace, unless the arguments name another. It must succeed. Returns the standard output.
+    pub fn kubectl_in(&self, namespace: &str, arguments: &[&str]) -> Result<String> {
+        let output = self.kubectl(&[&["-n", namespace], arguments].concat())?;
+        Ok(output.success(&format!("kubectl {}", arguments.join(" ")))?.stdout)
     }
 
     /// `kubectl apply` of a manifest's text.
@@ -261,6 +268,17 @@ impl Kubernetes {
             return Ok(None);
         }
         Ok(Some(serde_json::from_str(&output.stdout)?))
+    }
+
+    /// Waits until an object exists and satisfies `holds`, and returns it. `object` holds the arguments of `kubectl get`.
+    pub fn wait_for_object(
+        &self,
+        what: &str,
+        limit: Duration,
+        object: &[&str],
+        holds: impl Fn(&serde_json::Value) -> bool,
+    ) -> Result<serde_json::Value> {
+        wait::until_slowly(what, limit, || Ok(self.get(object)?.filter(&holds)))
     }
 
     /// Loads an image into every node, from a `docker save` or OCI tar.
@@ -298,7 +316,7 @@ impl Kubernetes {
         let left = deadline.saturating_duration_since(Instant::now());
         let ready = self.instance.ready();
         let supervisor = &mut self.supervisor;
-        let booted = process::wait_for("Kubernetes", left, || match supervisor.try_wait()? {
+        let booted = wait::until("Kubernetes", left, || match supervisor.try_wait()? {
             Some(status) => bail!("its supervisor exited ({status})"),
             None => Ok(ready.exists().then_some(())),
         });
@@ -361,7 +379,7 @@ impl Node<'_> {
     /// Waits until the node's Ready condition equals `ready`.
     pub fn wait_ready(&self, ready: bool, limit: Duration) -> Result<()> {
         let what = format!("{} to be {}Ready", self.name, if ready { "" } else { "not " });
-        process::wait_for_slowly(&what, limit, || {
+        wait::until_slowly(&what, limit, || {
             let node = self.kubernetes.get(&["node", &self.name])?;
             Ok((node.is_some_and(|node| supervisor::is_ready(&node)) == ready).then_some(()))
         })
@@ -375,9 +393,8 @@ impl Node<'_> {
 /// Removes an instance through its supervisor, or directly if that fails. The caller must hold the registry's lock.
 pub fn shut_down(instance: &Instance) -> Result<()> {
     instance.terminate();
-    let ended = process::wait_for("the supervisor to exit", END_LIMIT, || {
-        Ok((!instance.is_supervised()).then_some(()))
-    });
+    let ended =
+        wait::until("the supervisor to exit", END_LIMIT, || Ok((!instance.is_supervised()).then_some(())));
     if ended.is_err() {
         instance.kill_supervisor();
     }

@@ -20,7 +20,9 @@ use serde_json::Value;
 
 use crate::harness::context::Context;
 use crate::harness::kubernetes::{self, Kubernetes};
+use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Output, ProcessId};
+use crate::harness::wait;
 
 /// The namespace of the operator and of the scenarios that are not isolated, with the *restricted* Pod Security profile.
 pub const NAMESPACE: &str = "kafka";
@@ -81,8 +83,7 @@ impl<'a> Lab<'a> {
 
     /// Runs `kubectl` in the namespace. It must succeed.
     pub fn kubectl(&self, arguments: &[&str]) -> Result<String> {
-        let all = [&["-n", self.namespace.as_str()], arguments].concat();
-        Ok(self.kubernetes.kubectl(&all)?.success(&format!("kubectl {}", arguments.join(" ")))?.stdout)
+        self.kubernetes.kubectl_in(&self.namespace, arguments)
     }
 
     /// `kubectl apply` of a manifest's text into the namespace.
@@ -109,6 +110,13 @@ impl<'a> Lab<'a> {
         let condition = format!("--for={condition}");
         let limit = format!("--timeout={}s", LIMIT.as_secs());
         self.kubectl(&["wait", resource, &condition, &limit]).map(drop).with_context(|| self.describe())
+    }
+
+    /// Waits until an object (`kind/name`) exists and satisfies `holds`, and returns it.
+    pub fn wait_until(&self, object: &str, what: &str, holds: impl Fn(&Value) -> bool) -> Result<Value> {
+        let arguments = ["-n", &self.namespace, object];
+        let found = self.kubernetes.wait_for_object(&format!("{object} {what}"), LIMIT, &arguments, holds);
+        found.with_context(|| format!("{}{}", self.get(object).unwrap_or_default(), self.describe()))
     }
 
     /// An object, by `kind/name`.
@@ -138,10 +146,13 @@ impl<'a> Lab<'a> {
 
     /// `ottla` on this machine against a cluster.
     pub fn ottla(&self, cluster: &str, arguments: &[&str], input: &str) -> Result<Output> {
-        let mut command = Command::new(self.context.cli()?);
-        command.args(arguments).env("OTTLA_BOOTSTRAP", self.bootstrap(cluster)?);
-        process::run_with_input("ottla", &mut command, process::input(input)?, LIMIT)?
-            .success(&format!("ottla {}", arguments.join(" ")))
+        let bootstrap = self.bootstrap(cluster)?;
+        Ottla::new(self.context)?.args(arguments).bootstrap_variable(&bootstrap).input(input).run()
+    }
+
+    /// `ottla` in a cluster's first pod, where it has every permission. Returns the standard output.
+    pub fn as_admin(&self, cluster: &str, words: &str) -> Result<String> {
+        self.kubectl(&Vec::from_iter(format!("exec {cluster}-nodes-0 -- ottla {words}").split(' ')))
     }
 
     /// Writes lines into a topic.
@@ -172,7 +183,7 @@ impl<'a> Lab<'a> {
         let home = self.in_namespace(NAMESPACE);
         home.kubectl(&["scale", &format!("deployment/{RELEASE}"), &format!("--replicas={replicas}")])?;
         match replicas {
-            0 => process::wait_for_slowly("the operator to terminate", LIMIT, || {
+            0 => wait::until_slowly("the operator to terminate", LIMIT, || {
                 Ok(self.operator().is_err().then_some(()))
             }),
             _ => home.wait(&format!("deployment/{RELEASE}"), "condition=Available"),

@@ -7,16 +7,10 @@ pub mod formats;
 pub mod maker;
 pub mod worker;
 
-use std::time::Duration;
-
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 
 use super::broker::{Broker, Kind, Volume};
 use super::context::Context;
-use super::process;
-
-/// The deadline of every wait.
-pub const LIMIT: Duration = Duration::from_secs(120);
 
 /// Links tell clusters apart by id, so a target needs another id than [`crate::harness::broker::CLUSTER_ID`].
 pub const TARGET_CLUSTER_ID: &str = "b3R0bGEtZTJlLXRhcmdldA";
@@ -37,20 +31,4 @@ pub fn start_broker(context: &Context, kind: Kind, cluster_id: &str) -> Result<B
     // Ottla's tool saves the start of a JVM, and writes the same files.
     volume.format_as(context, Kind::Ottla, cluster_id, &[])?.success("storage format")?;
     volume.start(context, kind)
-}
-
-/// Repeats `check` until it succeeds. After [`LIMIT`], fails with its last error.
-pub fn eventually<T>(what: &str, check: impl FnMut() -> Result<T>) -> Result<T> {
-    eventually_within(what, LIMIT, check)
-}
-
-/// Like [`eventually`], with another deadline.
-pub fn eventually_within<T>(what: &str, limit: Duration, mut check: impl FnMut() -> Result<T>) -> Result<T> {
-    let mut last = None;
-    let result =
-        process::wait_for_slowly(what, limit, || Ok(check().map_err(|error| last = Some(error)).ok()));
-    match (result, last) {
-        (Err(timeout), Some(last)) => Err(last).context(timeout),
-        (result, _) => result,
-    }
 }

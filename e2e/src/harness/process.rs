@@ -28,11 +28,7 @@ use rustix::process::Signal;
 
 use self::group::Group;
 pub use self::id::ProcessId;
-
-/// The polling interval of a wait.
-pub const POLL: Duration = Duration::from_millis(10);
-/// The polling interval for a condition that starts a process.
-const SLOW_POLL: Duration = Duration::from_millis(200);
+use super::wait::{self, POLL, Pace};
 
 /// The time between SIGTERM and SIGKILL during cleanup.
 const GRACE: Duration = Duration::from_secs(3);
@@ -128,16 +124,8 @@ impl Process {
 
     /// Waits for it to exit. Fails after `limit`.
     pub fn wait(&mut self, limit: Duration) -> Result<ExitStatus> {
-        let started = Instant::now();
-        loop {
-            if let Some(status) = self.status()? {
-                return Ok(status);
-            }
-            if started.elapsed() > limit {
-                bail!("{} did not exit within {limit:?}", self.name);
-            }
-            std::thread::sleep(POLL);
-        }
+        let status = wait::poll(Pace::Every(POLL), limit, || self.status())?;
+        status.with_context(|| format!("{} did not exit within {limit:?}", self.name))
     }
 
     /// Sends SIGTERM, then SIGKILL after `grace`. Returns the exit status and the elapsed time.
@@ -225,39 +213,6 @@ pub fn input(text: &str) -> Result<Stdio> {
     file.write_all(text.as_bytes())?;
     file.seek(SeekFrom::Start(0))?;
     Ok(file.into())
-}
-
-/// Polls `condition` until it returns a value. After `limit`, fails with an error that names `what`.
-pub fn wait_for<T>(what: &str, limit: Duration, condition: impl FnMut() -> Result<Option<T>>) -> Result<T> {
-    wait_every(POLL, what, limit, condition)
-}
-
-/// [`wait_for`] for a condition that is expensive to check.
-pub fn wait_for_slowly<T>(
-    what: &str,
-    limit: Duration,
-    condition: impl FnMut() -> Result<Option<T>>,
-) -> Result<T> {
-    wait_every(SLOW_POLL, what, limit, condition)
-}
-
-/// [`wait_for`] with a given polling interval.
-pub fn wait_every<T>(
-    interval: Duration,
-    what: &str,
-    limit: Duration,
-    mut condition: impl FnMut() -> Result<Option<T>>,
-) -> Result<T> {
-    let deadline = Instant::now() + limit;
-    loop {
-        if let Some(value) = condition()? {
-            return Ok(value);
-        }
-        if Instant::now() > deadline {
-            bail!("waited {limit:?} for {what}");
-        }
-        std::thread::sleep(interval);
-    }
 }
 
 /// Removes `dir` when this program is interrupted or killed (its owner removes it otherwise).

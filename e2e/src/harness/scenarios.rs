@@ -24,7 +24,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, text};
 use crate::harness::packaging::{dist, image};
-use crate::harness::process;
+use crate::harness::{process, wait};
 
 /// The quickstart's cluster, and the pod and the PVC of its only node.
 const CLUSTER: &str = "quickstart";
@@ -184,8 +184,7 @@ fn has_topic(lab: &Lab, name: &str) -> Result<bool> {
 
 pub fn topic_elsewhere(lab: &Lab) -> Result<()> {
     let shop = |arguments: &[&str]| -> Result<()> {
-        let all = [&["-n", "shop"], arguments].concat();
-        lab.kubernetes.kubectl(&all)?.success(&arguments.join(" ")).map(drop).with_context(|| lab.describe())
+        lab.kubernetes.kubectl_in("shop", arguments).map(drop).with_context(|| lab.describe())
     };
     shop(&["create", "namespace", "shop"])?;
 
@@ -280,7 +279,7 @@ pub fn removed(lab: &Lab) -> Result<()> {
         let of_kubernetes = ["serviceaccount/default", "configmap/kube-root-ca.crt"];
         Ok(left.lines().filter(|name| !of_kubernetes.contains(name)).map(str::to_owned).collect())
     };
-    process::wait_for_slowly("the deletion of the operator's objects", LIMIT, || {
+    wait::until_slowly("the deletion of the operator's objects", LIMIT, || {
         Ok(left()?.is_empty().then_some(()))
     })
     .with_context(|| format!("left: {:?}", left()))?;

@@ -14,15 +14,15 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use self::applications::Applications;
-use self::commands::{as_admin, records};
+use self::commands::records;
 use super::scenarios::links;
 use crate::harness::lab::bucket::{next_point, start_minio};
 use crate::harness::lab::pages::Shell;
 use crate::harness::lab::resources::{apply, patch};
 use crate::harness::lab::{Lab, images, text};
-use crate::harness::mirror::eventually;
 use crate::harness::servers::minio::{ACCESS_KEY, BUCKET, Minio, SECRET_KEY};
 use crate::harness::tally::Checks;
+use crate::harness::wait::eventually;
 
 pub const MAIN: &str = "main";
 pub const STANDBY: &str = "standby";
@@ -144,7 +144,7 @@ impl<'a> Shop<'a> {
     }
 
     pub fn describe_orders(&self) -> Result<Value> {
-        let described = as_admin(self.lab, MAIN, &format!("topics describe {ORDERS} -o=json"))?;
+        let described = self.lab.as_admin(MAIN, &format!("topics describe {ORDERS} -o=json"))?;
         Ok(serde_json::from_str::<Value>(&described)?["items"][0].take())
     }
 
@@ -172,7 +172,7 @@ fn created(shop: &mut Shop) -> Result<()> {
     let manifest = fs::read_to_string(lab.context.root().join("e2e/all-features/resources.yaml"))?;
     lab.apply(&variables.iter().fold(manifest, |text, (name, value)| text.replace(name, value)))?;
     shop.wait_all_ready()?;
-    as_admin(lab, MAIN, "configs set group shop.shipping share.auto.offset.reset=earliest")?;
+    lab.as_admin(MAIN, "configs set group shop.shipping share.auto.offset.reset=earliest")?;
     shop.start_on(MAIN)?;
     shop.early_orders = shop.applications()?.ordering.finished()?;
     eventually("orders to leave the disks", || {

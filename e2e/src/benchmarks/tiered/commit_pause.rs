@@ -25,7 +25,7 @@ use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::cluster::host::Network;
 use crate::harness::cluster::nodes::{self, Cluster, Voters};
 use crate::harness::context::Context;
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
 use crate::harness::servers::minio::Minio;
 
 const PAUSE_CONFIG: &str = "ottla.remote.backup.commit.pause.ms";
@@ -165,9 +165,8 @@ fn paused_seconds(cluster: &Cluster) -> Result<Vec<f64>> {
 
 /// A pause that is given up may be short, so the percentiles mean little without this share.
 fn consistent_percent(context: &Context, cluster: &Cluster, points: &[Point]) -> Result<f64> {
-    let mut list = cluster.network.command(context.cli()?);
-    list.args(["backups", "list", "-o", "json", "-b", &cluster.bootstrap()]);
-    let output = process::run("ottla backups list", &mut list, LIMIT)?.success("ottla backups list")?;
+    let list = Ottla::from_command(cluster.network.command(context.cli()?)).words("backups list -o json");
+    let output = list.bootstrap_server(&cluster.bootstrap()).limit(LIMIT).run()?;
     let listed: Value = serde_json::from_str(&output.stdout)?;
     let listed = listed["items"].as_array().context("no points")?;
 

@@ -13,7 +13,7 @@ use crate::benchmarks::{Reading, Scale};
 use crate::harness::broker::{Broker, Kind};
 use crate::harness::clients::batch;
 use crate::harness::context::Context;
-use crate::harness::{cluster, process};
+use crate::harness::{cluster, wait};
 
 pub const SHARE: [&str; 2] =
     ["remote read, relative to plain GETs", "remote read, relative to plain GETs, 30 ms delay"];
@@ -91,7 +91,7 @@ fn fill_remote(broker: &Broker, count: i32, batches: u64) -> Result<u64> {
         let batch =
             batch::batch(cluster::now_ms()?, &[&[7; RECORD_BYTES as usize][..]; BATCH_RECORDS as usize]);
         // Apache Kafka may advertise a leader before the replica has become the leader.
-        process::wait_for("the first batch", LIMIT, || Ok(probe.produce(TOPIC, partition, &batch).ok()))?;
+        wait::until("the first batch", LIMIT, || Ok(probe.produce(TOPIC, partition, &batch).ok()))?;
         (1..batches).try_for_each(|_| probe.produce(TOPIC, partition, &batch).map(drop))?;
     }
 

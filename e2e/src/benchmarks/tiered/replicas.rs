@@ -16,8 +16,8 @@ use crate::harness::broker::kafka::Release;
 use crate::harness::cluster::host::Network;
 use crate::harness::cluster::nodes::{COUNT, Cluster, Plan, Voters};
 use crate::harness::context::Context;
-use crate::harness::process;
 use crate::harness::servers::minio::Minio;
+use crate::harness::wait;
 
 pub const EXTRA_CPU_TIERED: &str = "extra CPU of all brokers, tiered";
 pub const EXTRA_CPU_BACKUP: &str = "extra CPU of all brokers, with a backup";
@@ -127,7 +127,7 @@ fn upload_rest(cluster: &Cluster, topic: &str, record_count: u64) -> Result<()> 
 
     // Each partition reports the offset of its last uploaded record.
     let complete_sum = record_count.cast_signed() - i64::from(PARTITION_COUNT);
-    process::wait_for_slowly("the last uploads", LIMIT, || {
+    wait::until_slowly("the last uploads", LIMIT, || {
         let sum =
             cluster.with_client(|client| offset_sum(client, topic.to_owned(), OffsetSpec::LatestTiered))?;
         Ok((sum >= complete_sum).then_some(()))
@@ -138,7 +138,7 @@ fn upload_rest(cluster: &Cluster, topic: &str, record_count: u64) -> Result<()> 
 pub(super) fn take_recovery_point(cluster: &Cluster) -> Result<String> {
     let request = cluster.with_client(|client| async move { Ok(client.request_recovery_point().await?) })?;
 
-    process::wait_for_slowly("a recovery point", LIMIT, || {
+    wait::until_slowly("a recovery point", LIMIT, || {
         let responses = cluster.with_client(|client| async move {
             Ok(client.describe_remote_storage_of_all(RemoteSelection::None).await?)
         })?;

@@ -14,7 +14,7 @@ use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::clients::batch;
 use crate::harness::cluster::now_ms;
 use crate::harness::context::Context;
-use crate::harness::process;
+use crate::harness::{process, wait};
 
 pub const FROM_BUCKET: &str = "restore from the bucket, until all partitions serve";
 
@@ -85,14 +85,14 @@ fn fill(broker: &Broker, count: i32, configs: &[(&str, &str)]) -> Result<()> {
     let mut probe = broker.probe()?;
     let batch = batch::batch(now_ms()?, &[&[7; RECORD_BYTES as usize][..]; BATCH_RECORDS as usize]);
     for partition in 0..count {
-        process::wait_for("a leader", LIMIT, || Ok(probe.produce(TOPIC, partition, &batch).ok()))?;
+        wait::until("a leader", LIMIT, || Ok(probe.produce(TOPIC, partition, &batch).ok()))?;
         (1..BATCH_COUNT).try_for_each(|_| probe.produce(TOPIC, partition, &batch).map(drop))?;
     }
     Ok(())
 }
 
 pub(super) fn wait_for(what: &str, broker: &Broker, holds: impl Fn(&Recovery) -> bool) -> Result<()> {
-    process::wait_for_slowly(what, LIMIT, || {
+    wait::until_slowly(what, LIMIT, || {
         let responses = with_client(broker, |client| async move {
             Ok(client.describe_remote_storage_of_all(RemoteSelection::None).await?)
         })?;
@@ -105,13 +105,12 @@ fn serve(broker: &Broker, count: i32) -> Result<()> {
     let mut probe = broker.probe()?;
     let batch = batch::batch(now_ms()?, &[b"new"]);
     for partition in 0..count {
-        let offset =
-            process::wait_for("a leader", LIMIT, || Ok(probe.produce(TOPIC, partition, &batch).ok()))?;
+        let offset = wait::until("a leader", LIMIT, || Ok(probe.produce(TOPIC, partition, &batch).ok()))?;
         ensure!(offset == BATCH_COUNT * BATCH_RECORDS, "partition {partition} continues at offset {offset}");
     }
 
     let mut unread: Vec<_> = (0..count).map(|partition| (partition, 0)).collect();
-    process::wait_for("the first batch of each partition", LIMIT, || {
+    wait::until("the first batch of each partition", LIMIT, || {
         for (partition, fetched) in probe.poll_many(TOPIC, &unread)? {
             if batch::split(fetched.records).first().is_some_and(|first| first.0 == 0) {
                 unread.retain(|it| it.0 != partition);

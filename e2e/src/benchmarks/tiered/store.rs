@@ -15,8 +15,8 @@ use crate::harness::broker::kafka::Kafka;
 use crate::harness::broker::{Broker, CLUSTER_ID, Kind, Volume};
 use crate::harness::context::Context;
 use crate::harness::host::usage::{self, Cpu};
-use crate::harness::process;
 use crate::harness::servers::minio::Minio;
+use crate::harness::wait;
 
 pub const LIMIT: Duration = Duration::from_secs(300);
 pub const TIERED: (&str, &str) = ("remote.storage.enable", "true");
@@ -147,7 +147,7 @@ pub fn fill(broker: &Broker, topic: &str, records: u64) -> Result<()> {
 
 /// Waits until an offset of all the topic's partitions adds up to `sum`.
 pub fn wait_for_offsets(broker: &Broker, topic: &str, spec: OffsetSpec, sum: u64) -> Result<()> {
-    process::wait_every(
+    wait::until_every(
         Duration::from_millis(250),
         &format!("the offsets {spec:?} of {topic} to reach {sum}"),
         LIMIT,

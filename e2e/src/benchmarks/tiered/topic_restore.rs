@@ -16,7 +16,7 @@ use crate::benchmarks::{Reading, Scale, load};
 use crate::harness::broker::{Broker, Kind};
 use crate::harness::clients::batch;
 use crate::harness::context::Context;
-use crate::harness::{cluster, process};
+use crate::harness::{cluster, wait};
 
 pub const RATIO: &str = "restore relative to plain GETs, no throttle";
 pub const MEMORY: &str = "peak VmRSS";
@@ -113,7 +113,7 @@ fn fill(broker: &Broker, size_bytes: u64) -> Result<()> {
     let batch_count = size_bytes.div_ceil(batch.len() as u64 * PARTITION_COUNT as u64);
 
     for partition in 0..PARTITION_COUNT {
-        process::wait_for("a leader", LIMIT, || Ok(probe.produce(RESTORED, partition, &batch).ok()))?;
+        wait::until("a leader", LIMIT, || Ok(probe.produce(RESTORED, partition, &batch).ok()))?;
         (1..batch_count).try_for_each(|_| probe.produce(RESTORED, partition, &batch).map(drop))?;
     }
     Ok(())

@@ -7,6 +7,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 
+use crate::harness::wait;
+
 /// A larger response means that the broker is broken.
 const RESPONSE_BYTES_MAX: usize = 256 << 20;
 
@@ -352,7 +354,7 @@ impl Probe {
         let mut offset = offset;
         loop {
             // A broker that has just started responds to Metadata before it leads its partitions.
-            let fetched = crate::harness::process::wait_for("the partition's leader", LEADER_LIMIT, || {
+            let fetched = wait::until("the partition's leader", LEADER_LIMIT, || {
                 let fetched = self.fetch(topic, partition, offset, 1 << 20)?;
                 Ok((fetched.error != NOT_LEADER_OR_FOLLOWER).then_some(fetched))
             })?;

@@ -12,8 +12,7 @@ use super::java_driver::JavaDriver;
 use crate::harness::broker::Kind;
 use crate::harness::cluster::host::Network;
 use crate::harness::context::Context;
-use crate::harness::mirror::eventually;
-use crate::harness::process;
+use crate::harness::wait::{self, eventually};
 
 /// The share coordinator's topic.
 pub const STATE_TOPIC: &str = "__share_group_state";
@@ -67,7 +66,7 @@ impl Queue {
     }
 
     pub fn configure(&mut self, key: &str, value: &str) -> Result<()> {
-        process::wait_for(key, LIMIT, || {
+        wait::until(key, LIMIT, || {
             Ok(self.call::<bool>("configure", json!({"config": {key: value}}))?.then_some(()))
         })
     }
@@ -93,7 +92,7 @@ impl Queue {
 
     /// The next poll with records must have exactly these deliveries.
     pub fn receives(&mut self, member: &str, expected: &str) -> Result<()> {
-        let found = process::wait_for(expected, LIMIT, || {
+        let found = wait::until(expected, LIMIT, || {
             Ok(Some(self.poll(member)?.join(" ")).filter(|found| !found.is_empty()))
         })?;
         ensure!(found == expected, "member {member} received '{found}' instead of '{expected}'");
@@ -116,7 +115,7 @@ impl Queue {
         let finished: Vec<[i64; 2]> = ends.iter().map(|end| [*end, 0]).collect();
         let mut accepted = Vec::new();
         let mut positions = Ok(());
-        process::wait_for(&format!("the start offsets {ends:?}"), LIMIT, || {
+        wait::until(&format!("the start offsets {ends:?}"), LIMIT, || {
             let deliveries = self.poll(member)?;
             match &self.try_acknowledge(member, &json!({}))?[..] {
                 [] => accepted.extend(deliveries),

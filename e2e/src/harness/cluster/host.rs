@@ -13,6 +13,7 @@ use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 use crate::harness::context::Context;
 use crate::harness::process::{self, Process};
 use crate::harness::toolchains::require;
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -200,7 +201,7 @@ fn hold(context: &Context, what: &str) -> Result<Process> {
     command.args(["--net", "--mount", "sleep", "infinity"]);
     let holder = Process::spawn(what, &mut command, &context.scratch(what)?.join("log"))?;
     let program = format!("/proc/{}/comm", holder.id());
-    process::wait_for("the namespaces to be created", LIMIT, || {
+    wait::until("the namespaces to be created", LIMIT, || {
         Ok((std::fs::read_to_string(&program)?.trim() == "sleep").then_some(()))
     })?;
     Ok(holder)

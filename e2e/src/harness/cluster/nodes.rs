@@ -1,9 +1,9 @@
 //! A cluster of three combined nodes on separate hosts.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result};
 use client::{Client, ClientConfig, CreateTopic, ElectionType};
 use env::machine::Machine;
 use model::{ErrorCode, NodeId};
@@ -14,7 +14,7 @@ use crate::harness::broker::Kind;
 use crate::harness::broker::certificates::Certificates;
 use crate::harness::broker::kafka::Release;
 use crate::harness::context::Context;
-use crate::harness::process;
+use crate::harness::wait::{self, Pace};
 
 /// The number of nodes.
 pub const COUNT: u8 = 3;
@@ -80,7 +80,7 @@ impl Cluster {
 
         let mut cluster = Cluster { members, network, certificates };
         cluster.members.iter_mut().try_for_each(|member| member.start(context))?;
-        process::wait_for_slowly("all nodes to join", RECOVERY_LIMIT, || {
+        wait::until_slowly("all nodes to join", RECOVERY_LIMIT, || {
             cluster.members.iter_mut().try_for_each(Member::alive)?;
             let joined =
                 cluster.with_client(|client| async move { Ok(client.refresh().await?.brokers.len()) })?;
@@ -149,7 +149,7 @@ impl Cluster {
     /// Elects the preferred leader of each partition, so that every node leads some.
     pub fn elect_preferred_leaders(&self, topic: &str) -> Result<()> {
         // The node that reported a full ISR may not have learned yet that a replica was removed from it.
-        process::wait_for_slowly("the preferred replicas to be in sync", RECOVERY_LIMIT, || {
+        wait::until_slowly("the preferred replicas to be in sync", RECOVERY_LIMIT, || {
             self.with_client(|client| async move {
                 for (_, elected) in client.elect_leaders(ElectionType::Preferred, None).await? {
                     match elected {
@@ -164,7 +164,7 @@ impl Cluster {
         })?;
 
         // The node that handles the request may learn of the election slightly later.
-        process::wait_for_slowly("all nodes to lead", RECOVERY_LIMIT, || {
+        wait::until_slowly("all nodes to lead", RECOVERY_LIMIT, || {
             let leaders: BTreeSet<u8> = self.leaders(topic)?.into_iter().collect();
             Ok((leaders.len() == usize::from(COUNT)).then_some(()))
         })
@@ -183,10 +183,10 @@ impl Cluster {
 
     /// Waits until every replica of every partition is in sync.
     pub fn wait_until_in_sync(&mut self) -> Result<()> {
-        let deadline = Instant::now() + RECOVERY_LIMIT;
-        loop {
+        let mut behind = Vec::new();
+        let in_sync = wait::poll(Pace::Every(Duration::from_millis(200)), RECOVERY_LIMIT, || {
             self.members.iter_mut().try_for_each(Member::alive)?;
-            let behind = self.with_client(|client| async move {
+            behind = self.with_client(|client| async move {
                 let metadata = client.all_topics().await?;
                 let partitions = metadata.topics.iter().flat_map(|(name, topic)| {
                     topic.partitions.iter().map(move |partition| (name.clone(), partition.clone()))
@@ -195,19 +195,15 @@ impl Cluster {
                     partitions.filter(|(_, partition)| partition.isr.len() < partition.replicas.len());
                 Ok(behind.map(|(name, partition)| format!("{name} {partition:?}")).collect::<Vec<_>>())
             })?;
-            if behind.is_empty() {
-                return Ok(());
-            }
+            Ok(behind.is_empty().then_some(()))
+        })?;
 
-            if Instant::now() > deadline {
-                bail!(
-                    "{} partitions are not in sync after {RECOVERY_LIMIT:?}, such as {}",
-                    behind.len(),
-                    behind[0]
-                );
-            }
-
-            std::thread::sleep(Duration::from_millis(200));
-        }
+        in_sync.with_context(|| {
+            format!(
+                "{} partitions are not in sync after {RECOVERY_LIMIT:?}, such as {}",
+                behind.len(),
+                behind[0]
+            )
+        })
     }
 }

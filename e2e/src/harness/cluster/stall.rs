@@ -13,8 +13,9 @@ use super::nodes::{COUNT, Cluster};
 use crate::harness::clients::batch;
 use crate::harness::clients::probe::Probe;
 use crate::harness::context::Context;
-use crate::harness::process::{self, Process};
+use crate::harness::process::Process;
 use crate::harness::toolchains::require;
+use crate::harness::wait;
 
 /// The calls with which Ottla and Apache Kafka write.
 const WRITES: &str = "pwritev,pwrite64,write,writev";
@@ -45,7 +46,7 @@ impl Stall {
 
         let stall = Stall(Process::spawn("strace", &mut strace, &log)?);
         let attached = || Ok(std::fs::read_to_string(&log)?.contains(" attached").then_some(()));
-        process::wait_for("strace to attach", LIMIT, attached)
+        wait::until("strace to attach", LIMIT, attached)
             .with_context(|| std::fs::read_to_string(&log).unwrap_or_default())?;
         Ok(stall)
     }
@@ -75,7 +76,7 @@ impl Cluster {
         let mut probe = self.probe_first()?;
         let record = batch::batch(0, &[b"first"]);
         (0..partition_count).try_for_each(|partition| {
-            process::wait_for("the first record", LIMIT, || Ok(probe.produce(name, partition, &record).ok()))
+            wait::until("the first record", LIMIT, || Ok(probe.produce(name, partition, &record).ok()))
                 .map(drop)
         })
     }

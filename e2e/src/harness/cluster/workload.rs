@@ -11,7 +11,8 @@ use serde::Deserialize;
 
 use super::host::Network;
 use crate::harness::context::Context;
-use crate::harness::process::{self, Process};
+use crate::harness::process::Process;
+use crate::harness::wait;
 
 pub const TOPIC: &str = "workload";
 pub const PARTITION_COUNT: i32 = 6;
@@ -150,7 +151,7 @@ impl Producer {
     /// Waits for one more acknowledgement.
     pub fn wait_for_progress(&self) -> Result<()> {
         let before = self.acknowledged()?.count();
-        process::wait_for_slowly("an acknowledgement", LIMIT, || {
+        wait::until_slowly("an acknowledgement", LIMIT, || {
             Ok((self.acknowledged()?.count() > before).then_some(()))
         })
     }
@@ -197,7 +198,7 @@ impl Workload {
         let Workload { producer, mut consumer } = self;
         let acknowledged = producer.finish()?;
         let mut missing = 0;
-        let read = process::wait_for_slowly("the consumer to read everything", LIMIT, || {
+        let read = wait::until_slowly("the consumer to read everything", LIMIT, || {
             let consumed = consumed(&consumer)?;
             let all = acknowledged.records.iter().flat_map(|(partition, records)| {
                 records.iter().map(|(offset, value)| (*partition, *offset, value.clone()))

@@ -16,6 +16,7 @@ use crate::harness::cluster::nodes::{Cluster, Plan, Voters};
 use crate::harness::cluster::{self, DISK_BYTES};
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
+use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Process};
 
 const LIMIT: Duration = Duration::from_secs(120);
@@ -121,10 +122,12 @@ impl Brokers {
         let options = Options::default();
         let target = self.target(&options, secrets.join("log"));
         for mechanism in ["scram-sha-256", "scram-sha-512"] {
-            let mut set = target.command(context.cli()?);
-            set.args(["users", "set", USER, "--mechanism", mechanism]);
-            set.args(["--bootstrap-server", &target.bootstrap, "--password-file"]).arg(&password);
-            process::run("ottla users set", &mut set, LIMIT)?.success("ottla users set")?;
+            Ottla::from_command(target.command(context.cli()?))
+                .args(["users", "set", USER, "--mechanism", mechanism])
+                .bootstrap_server(&target.bootstrap)
+                .arg("--password-file")
+                .arg(&password)
+                .run()?;
         }
         Ok(())
     }

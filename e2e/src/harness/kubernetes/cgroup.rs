@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 
-use crate::harness::process;
+use crate::harness::wait;
 
 const END_LIMIT: Duration = Duration::from_secs(20);
 
@@ -84,7 +84,7 @@ impl Cgroup {
     /// Waits until no process is left in it.
     pub fn wait_empty(&self) -> Result<()> {
         let events = self.tracked()?.join("cgroup.events");
-        process::wait_for(&format!("all processes in {} to exit", self.path.display()), END_LIMIT, || {
+        wait::until(&format!("all processes in {} to exit", self.path.display()), END_LIMIT, || {
             let text = fs::read_to_string(&events).unwrap_or_default();
             Ok((!text.contains("populated 1")).then_some(()))
         })
@@ -98,7 +98,7 @@ impl Cgroup {
 
     /// Removes it and its children. Their processes must have exited.
     pub fn remove(&self) -> Result<()> {
-        process::wait_for(&format!("the removal of cgroups {}", self.path.display()), END_LIMIT, || {
+        wait::until(&format!("the removal of cgroups {}", self.path.display()), END_LIMIT, || {
             let left = self.dirs()?;
             // The kernel returns EBUSY for a moment after the last process exits.
             left.iter().for_each(|dir| remove_tree(dir));

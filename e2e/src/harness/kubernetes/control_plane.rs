@@ -9,6 +9,7 @@ use anyhow::{Result, bail};
 use super::cgroup::Cgroup;
 use super::instance::{Instance, ipv6};
 use crate::harness::process::{self, Process};
+use crate::harness::wait;
 
 const API_LIMIT: Duration = Duration::from_secs(180);
 const PROBE_LIMIT: Duration = Duration::from_secs(10);
@@ -106,7 +107,7 @@ impl ControlPlane<'_> {
     /// Waits until the API server is ready.
     pub fn wait_api(&self, check: &mut dyn FnMut() -> Result<()>) -> Result<()> {
         let address = SocketAddr::from((self.instance.record.slot.host(), 6443));
-        process::wait_for_slowly("the API server", API_LIMIT, || {
+        wait::until_slowly("the API server", API_LIMIT, || {
             check()?;
             // A failed connection is cheaper than a failed `kubectl`.
             if TcpStream::connect_timeout(&address, PROBE_LIMIT).is_err() {

@@ -218,7 +218,7 @@ impl Instance {
     }
 
     pub fn kubectl_command(&self) -> Command {
-        let mut command = Command::new(self.record.tools.kubectl());
+        let mut command = Command::new(self.record.tools.kubectl_path());
         command.arg("--kubeconfig").arg(self.kubeconfig());
         command.arg("--cache-dir").arg(self.dir.join("kubectl"));
         command

@@ -17,7 +17,7 @@ use super::control_plane::NODE_GRACE_SECONDS;
 use super::instance::{Instance, ipv6, node_name};
 use super::{host_settings, image, network, removal};
 use crate::harness::process::{self, Process};
-use crate::harness::yaml;
+use crate::harness::{wait, yaml};
 
 const START_LIMIT: Duration = Duration::from_secs(90);
 const TOOL_LIMIT: Duration = Duration::from_secs(60);
@@ -110,7 +110,7 @@ impl Node {
         let mut command = own.command("unshare")?;
         command.args(["--mount", "--net", "--propagation", "slave", "sh", "-c", &script]).arg(&self.dir);
         let mut holder = Process::spawn("node", &mut command, &self.log("node"))?;
-        process::wait_for("the node's namespaces", START_LIMIT, || {
+        wait::until("the node's namespaces", START_LIMIT, || {
             if let Some(status) = holder.status()? {
                 let log = fs::read_to_string(holder.log()).unwrap_or_default();
                 anyhow::bail!("the node's first process exited ({status}): {log}");
@@ -134,7 +134,7 @@ impl Node {
         let config = self.dir.join("containerd.toml").display().to_string();
         self.spawn("containerd", Path::new("/usr/bin/containerd"), &["--config", &config])?;
         let socket = PathBuf::from(format!("/proc/{holder_id}/root{CONTAINERD}"));
-        process::wait_for("containerd", START_LIMIT, || Ok(socket.exists().then_some(())))?;
+        wait::until("containerd", START_LIMIT, || Ok(socket.exists().then_some(())))?;
         let pause = self.instance.record.pause.clone();
         let has_pause = self.dir.join("has-pause");
         if !has_pause.exists() {

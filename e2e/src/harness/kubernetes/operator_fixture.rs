@@ -23,7 +23,7 @@ use crate::harness::host::port::Port;
 use crate::harness::host::usage::{self, Memory};
 use crate::harness::process::{self, Process};
 use crate::harness::programs::Build;
-use crate::harness::{timing, yaml};
+use crate::harness::{timing, wait, yaml};
 
 /// The namespace of all test objects.
 pub const NAMESPACE: &str = "check";
@@ -158,7 +158,7 @@ impl Fixture {
     /// Like [`Fixture::start_pod`], for another cluster with the same broker.
     pub fn start_pod_of(&self, cluster: &str) -> Result<()> {
         let name = POD.replace(CLUSTER, cluster);
-        process::wait_for_slowly("the cluster's pod", LIMIT, || {
+        wait::until_slowly("the cluster's pod", LIMIT, || {
             let pod = self.kubernetes.get(&["-n", NAMESPACE, "pod", &name])?;
             Ok(pod.filter(|pod| pod["metadata"]["deletionTimestamp"].is_null()).map(drop))
         })
@@ -202,7 +202,7 @@ impl Fixture {
     /// generation. Returns its reason and message.
     pub fn wait_cluster(&self, kind: &str) -> Result<(String, String)> {
         let mut seen = Value::Null;
-        let waited = process::wait_for_slowly(&format!("the cluster to be {kind}"), LIMIT, || {
+        let waited = wait::until_slowly(&format!("the cluster to be {kind}"), LIMIT, || {
             let cluster = self.kubernetes.get(&["-n", NAMESPACE, "kafkacluster", CLUSTER])?;
             seen = cluster.context("no cluster")?;
             let status = &seen["status"];
@@ -224,6 +224,11 @@ impl Fixture {
     /// The Kubernetes cluster, which has no nodes.
     pub fn kubernetes(&self) -> &Kubernetes {
         &self.kubernetes
+    }
+
+    /// Runs `kubectl` in the cluster's namespace; see [`Kubernetes::kubectl_in`].
+    pub fn kubectl(&self, arguments: &[&str]) -> Result<String> {
+        self.kubernetes.kubectl_in(NAMESPACE, arguments)
     }
 
     /// `host:port` of the broker.

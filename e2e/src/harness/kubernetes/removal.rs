@@ -11,11 +11,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::Kubernetes;
 use super::cgroup::Cgroup;
 use super::instance::Instance;
-use super::network;
-use crate::harness::process;
+use super::{Kubernetes, network};
+use crate::harness::{process, wait};
 
 const LIMIT: Duration = Duration::from_secs(30);
 
@@ -31,7 +30,7 @@ pub fn remove(instance: &Instance) -> Result<()> {
     unmount(instance.dir())?;
 
     let mut left = Vec::new();
-    process::wait_for("the instance's resources to be released", LIMIT, || {
+    wait::until("the instance's resources to be released", LIMIT, || {
         left = traces.find()?;
         Ok(left.is_empty().then_some(()))
     })
@@ -41,7 +40,7 @@ pub fn remove(instance: &Instance) -> Result<()> {
 
 /// Waits until no loop device has a file below `dir`.
 pub fn wait_no_loops(dir: &Path) -> Result<()> {
-    process::wait_for("the loop devices to be detached", LIMIT, || Ok(loops(dir)?.is_empty().then_some(())))
+    wait::until("the loop devices to be detached", LIMIT, || Ok(loops(dir)?.is_empty().then_some(())))
 }
 
 /// Finds the kernel resources of an instance.

@@ -26,6 +26,7 @@ use super::instance::Instance;
 use super::node::Node;
 use super::{NodeAction, network, pki, policies, removal, volumes};
 use crate::harness::process::{self, Process, ProcessId};
+use crate::harness::wait;
 
 const READY_LIMIT: Duration = Duration::from_secs(240);
 const REQUEST_LIMIT: Duration = Duration::from_secs(300);
@@ -100,7 +101,7 @@ pub fn run(name: &str) -> Result<()> {
     }
 
     // `up` records our pid after it has started us. Removing the instance requires that pid.
-    let instance = process::wait_for("the record of this process", RECORD_LIMIT, || {
+    let instance = wait::until("the record of this process", RECORD_LIMIT, || {
         let instance = Instance::open(name)?;
         let is_ours = instance.record.supervisor == Some(ProcessId::from_pid(std::process::id())?);
         Ok(is_ours.then_some(instance))
@@ -182,7 +183,7 @@ impl Supervisor {
     fn wait_ready(&mut self) -> Result<()> {
         let should_run = self.should_run();
         let dns = std::net::SocketAddr::from((self.instance.record.slot.host(), 53));
-        process::wait_for_slowly("Ready nodes, a service account and DNS", READY_LIMIT, || {
+        wait::until_slowly("Ready nodes, a service account and DNS", READY_LIMIT, || {
             ensure!(should_run(), "the boot was cancelled");
             check_running(&mut self.processes)?;
             let ended: Vec<String> = self.nodes.iter_mut().flat_map(Node::take_exits).collect();

@@ -43,7 +43,7 @@ impl Tools {
         self.kube.join(program)
     }
 
-    pub fn kubectl(&self) -> PathBuf {
+    pub fn kubectl_path(&self) -> PathBuf {
         self.kube("kubectl")
     }
 
@@ -69,8 +69,8 @@ pub fn prepare(context: &Context, version: Version) -> Result<Tools> {
     })
 }
 
-/// `kubectl` alone.
-pub fn kubectl(context: &Context) -> Result<PathBuf> {
+/// The path of `kubectl`, without the other programs.
+pub fn kubectl_program(context: &Context) -> Result<PathBuf> {
     Ok(kube(context, Version::selected()?)?.join("kubectl"))
 }
 

@@ -8,9 +8,9 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::mirror::eventually;
 use crate::harness::process;
 use crate::harness::servers::minio::Minio;
+use crate::harness::wait::eventually;
 
 pub fn start_minio(lab: &Lab) -> Result<Minio> {
     // Pods reach this host at its address on the route to their node. No packet is sent.

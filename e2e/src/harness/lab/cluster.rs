@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::harness::lab::pages::{self, Shell};
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process;
+use crate::harness::wait;
 
 pub const CLUSTER: &str = "kafkacluster/c";
 pub const FIRST_POD: &str = "c-nodes-0";
@@ -60,7 +60,7 @@ pub fn condition(lab: &Lab, resource: &str, kind: &str) -> Result<String> {
 pub fn expect(lab: &Lab, resource: &str, start: &str, parts: &[&str]) -> Result<()> {
     let (kind, _) = start.split_once('=').context("no condition type")?;
     let mut last = String::new();
-    process::wait_for_slowly(&format!("{resource} to report {start} with {parts:?}"), LIMIT, || {
+    wait::until_slowly(&format!("{resource} to report {start} with {parts:?}"), LIMIT, || {
         last = condition(lab, resource, kind)?;
         Ok((last.starts_with(start) && parts.iter().all(|part| last.contains(part))).then_some(()))
     })

@@ -5,9 +5,10 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::{eventually, maker};
+use super::maker;
 use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::context::Context;
+use crate::harness::wait::eventually;
 
 /// The running JVM.
 pub struct Clients {

@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
 use crate::harness::mirror::clients::Clients;
-use crate::harness::mirror::eventually;
+use crate::harness::wait::eventually;
 
 /// Checks that there are offset syncs of partition 0 on the target, and that each names the same record on both sides.
 pub fn check_syncs(clients: &mut Clients, source: &str, target: &str, topic: &str) -> Result<()> {

@@ -2,10 +2,10 @@
 
 use anyhow::{Result, ensure};
 
-use super::LIMIT;
 use crate::harness::broker::kafka::Kafka;
 use crate::harness::context::Context;
 use crate::harness::process::{self, Process};
+use crate::harness::wait::LIMIT;
 
 /// What clusters of one broker need. Only the flow from the source runs.
 const SETTINGS: &str = "replication.factor=1

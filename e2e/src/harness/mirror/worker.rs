@@ -7,11 +7,11 @@ use std::process::Command;
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
-use super::{LIMIT, eventually};
 use crate::harness::clients::http;
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::process::{self, Process};
+use crate::harness::wait::{self, LIMIT, eventually};
 use crate::harness::yaml;
 
 /// The file of a link in mode `OffsetPreserving` for the topics that match `topics`.
@@ -52,7 +52,7 @@ impl Worker {
         command.arg("--config").arg(&file).args(["--http", &format!("127.0.0.1:{}", http.number())]);
         let process = Process::spawn("ottla-mirror", &mut command, &dir.join("log"))?;
         let mut worker = Worker { process, file, http };
-        let started = process::wait_for("the worker's HTTP endpoint", LIMIT, || {
+        let started = wait::until("the worker's HTTP endpoint", LIMIT, || {
             ensure!(worker.process.status()?.is_none(), "the worker has exited");
             Ok(worker.get("/healthz").ok())
         });

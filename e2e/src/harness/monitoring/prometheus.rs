@@ -11,7 +11,8 @@ use serde_json::Value;
 use crate::harness::clients::http;
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
-use crate::harness::process::{self, Process};
+use crate::harness::process::Process;
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -32,7 +33,7 @@ impl Prometheus {
 
         let log = dir.join("log");
         let mut process = Process::spawn("prometheus", &mut command, &log)?;
-        process::wait_for_slowly("Prometheus to be ready", LIMIT, || {
+        wait::until_slowly("Prometheus to be ready", LIMIT, || {
             ensure!(process.status()?.is_none(), "Prometheus exited:\n{}", std::fs::read_to_string(&log)?);
             Ok(http::get(address(&port), "/-/ready").ok())
         })?;
@@ -59,7 +60,7 @@ impl Prometheus {
 
     /// Waits until a query returns a series.
     pub fn wait(&self, query: &str) -> Result<()> {
-        process::wait_for_slowly(query, LIMIT, || Ok((!self.query(query)?.is_empty()).then_some(())))
+        wait::until_slowly(query, LIMIT, || Ok((!self.query(query)?.is_empty()).then_some(())))
     }
 }
 

@@ -9,7 +9,9 @@ use serde_json::Value;
 
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Kubernetes;
+use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Process};
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -19,23 +21,14 @@ pub struct Session {
     cookies: PathBuf,
 }
 
-/// `ottla`, with the kubectl and the kubeconfig of a test cluster.
-pub fn ottla_with_kubectl(context: &Context, kubernetes: &Kubernetes) -> Result<Command> {
-    let kubectl = kubernetes.kubectl_path();
-    let mut command = Command::new(context.cli()?);
-    command.env("KUBECONFIG", kubernetes.kubeconfig());
-    command.env("PATH", kubectl.parent().context("kubectl has no directory")?);
-    Ok(command)
-}
-
 /// Starts a console on this machine.
 pub fn start(context: &Context, kubernetes: &Kubernetes, arguments: &[&str]) -> Result<(Process, Session)> {
     let log = context.scratch("console")?.join("log");
-    let mut command = ottla_with_kubectl(context, kubernetes)?;
-    command.args(["console", "--listen=127.0.0.1:0", "--output=json"]).args(arguments);
+    let ottla = Ottla::with_kubectl(context, kubernetes)?.words("console --listen=127.0.0.1:0 --output=json");
+    let mut command = ottla.args(arguments).into_command();
 
     let console = Process::spawn("ottla console", &mut command, &log)?;
-    let printed: Value = process::wait_for_slowly("the console's URL", LIMIT, || {
+    let printed: Value = wait::until_slowly("the console's URL", LIMIT, || {
         Ok(std::fs::read_to_string(&log)?.lines().find_map(|line| serde_json::from_str(line).ok()))
     })?;
     let url = printed["url"].as_str().context("the console printed no URL")?;

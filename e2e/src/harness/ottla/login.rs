@@ -2,13 +2,12 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::process::Command;
 
 use anyhow::{Result, bail};
 
 use crate::harness::context::Context;
-use crate::harness::mirror::{LIMIT, eventually};
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
+use crate::harness::wait::eventually;
 
 pub const MANIFEST: &str = "e2e/service-accounts/cluster.yaml";
 pub const TOPIC: &str = "store.orders";
@@ -31,11 +30,8 @@ impl<'a> Login<'a> {
     }
 
     pub fn ottla(&self, arguments: &[&str], input: &str) -> Result<String> {
-        let mut command = Command::new(self.context.cli()?);
-        command.args(arguments).env("OTTLA_COMMAND_CONFIG", &self.file);
-
-        let output = process::run_with_input("ottla", &mut command, process::input(input)?, LIMIT)?;
-        Ok(output.success("ottla")?.stdout)
+        let ottla = Ottla::new(self.context)?.args(arguments).env("OTTLA_COMMAND_CONFIG", &self.file);
+        Ok(ottla.input(input).run()?.stdout)
     }
 
     pub fn produce(&self) -> Result<()> {

@@ -1,13 +1,12 @@
 //! The links through which `ottla` acts as Apache Kafka's scripts.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Result;
 
 use crate::harness::context::Context;
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
 
 /// The scripts, without `kafka-` and `.sh`.
 pub const SCRIPTS: [&str; 17] = [
@@ -43,9 +42,7 @@ impl Scripts {
     /// Creates the links with `ottla install-scripts`.
     pub fn install(context: &Context) -> Result<Scripts> {
         let dir = context.scratch("scripts")?;
-        let mut ottla = Command::new(context.cli()?);
-        process::run("ottla", ottla.arg("install-scripts").arg(&dir), Duration::from_secs(60))?
-            .success("install-scripts")?;
+        Ottla::new(context)?.arg("install-scripts").arg(&dir).limit(Duration::from_secs(60)).run()?;
         Ok(Scripts(dir))
     }
 

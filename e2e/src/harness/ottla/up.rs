@@ -10,7 +10,9 @@ use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::harness::context::Context;
-use crate::harness::process::{self, Output, Process, ProcessId};
+use crate::harness::ottla::Ottla;
+use crate::harness::process::{Output, Process, ProcessId};
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -34,7 +36,7 @@ impl Up {
     pub fn spawn(context: &Context, command: &mut Command) -> Result<Up> {
         let log = context.scratch("up")?.join("log");
         let mut process = Process::spawn("ottla up", command.args(["-o", "json"]), &log)?;
-        let ready = process::wait_for("the cluster", LIMIT, || {
+        let ready = wait::until("the cluster", LIMIT, || {
             let text = std::fs::read_to_string(&log)?;
             if let Some(status) = process.status()? {
                 anyhow::bail!("ottla up exited ({status}): {text}");
@@ -61,13 +63,9 @@ impl Up {
     }
 
     /// `ottla` against this cluster.
-    pub fn ottla(&self, context: &Context, arguments: &[&str], input: &str) -> Result<Output> {
-        let file = context.scratch("up")?.join("input");
-        std::fs::write(&file, input)?;
-        let mut command = Command::new(&self.cli);
-        command.args(arguments).env("OTTLA_BOOTSTRAP", self.text("/bootstrap")?);
-        let name = arguments.join(" ");
-        process::run_with_input(&name, &mut command, std::fs::File::open(file)?.into(), LIMIT)?.success(&name)
+    pub fn ottla(&self, arguments: &[&str], input: &str) -> Result<Output> {
+        let ottla = Ottla::from_command(Command::new(&self.cli)).args(arguments);
+        ottla.bootstrap_variable(&self.text("/bootstrap")?).input(input).run()
     }
 
     /// The finalized levels of `transaction.version` and `group.version`.
@@ -92,9 +90,9 @@ impl Up {
     }
 
     /// Waits until every replica is in sync.
-    pub fn wait_until_in_sync(&self, context: &Context) -> Result<()> {
-        process::wait_for("all replicas to be in sync", LIMIT, || {
-            let describe = self.ottla(context, &["topics", "describe", "--under-replicated"], "");
+    pub fn wait_until_in_sync(&self) -> Result<()> {
+        wait::until("all replicas to be in sync", LIMIT, || {
+            let describe = self.ottla(&["topics", "describe", "--under-replicated"], "");
             Ok(describe.is_ok().then_some(()))
         })
     }
@@ -106,14 +104,12 @@ impl Up {
         self.process.signal(signal)?;
         let status = self.process.wait(LIMIT)?;
         ensure!(status.success() || signal == Signal::KILL, "ottla up exited with {status}");
-        process::wait_for("the broker to exit", LIMIT, || Ok((!broker.exists()).then_some(())))
+        wait::until("the broker to exit", LIMIT, || Ok((!broker.exists()).then_some(())))
     }
 }
 
 pub fn up(context: &Context, file: &Path, data: &Path) -> Result<Command> {
-    let mut command = Command::new(context.cli()?);
-    command.args(["up", "-f"]).arg(file).arg("--data-dir").arg(data);
-    Ok(command)
+    Ok(Ottla::new(context)?.args(["up", "-f"]).arg(file).arg("--data-dir").arg(data).into_command())
 }
 
 /// The processes of all fields named `pid`, at any depth.

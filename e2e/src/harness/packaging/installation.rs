@@ -114,8 +114,8 @@ pub fn use_programs(context: &Context, bin: &Path) -> Result<()> {
         (&["up", "-f", "registry.yaml"], "schemas", "orders"),
     ] {
         let up = Up::spawn(context, ottla(arguments).arg("--free-ports"))?;
-        up.ottla(context, &["produce", topic], "hello\n")?;
-        let read = up.ottla(context, &["consume", topic, "--from-beginning", "--exit-at-end"], "")?.stdout;
+        up.ottla(&["produce", topic], "hello\n")?;
+        let read = up.ottla(&["consume", topic, "--from-beginning", "--exit-at-end"], "")?.stdout;
         ensure!(read == "hello\n", "produced \"hello\" to {topic}, but consumed {read:?}");
         ensure!(home.join(".ottla").join(cluster).is_dir(), "the data is not in .ottla/{cluster}");
         up.stop(Signal::INT)?;

@@ -13,7 +13,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, WaitIdStatus};
 
-use super::{POLL, ProcessId, notify_guard};
+use super::{ProcessId, notify_guard};
+use crate::harness::wait::POLL;
 
 /// The leaders that have not been reaped. None is reaped while this is locked.
 static LEADERS: Mutex<BTreeSet<ProcessId>> = Mutex::new(BTreeSet::new());

@@ -32,7 +32,7 @@ fn the_rest_of_the_group_outlives_its_leader_until_the_drop() {
     assert!(member.is_alive());
 
     drop(process);
-    wait_for("the member to be killed", LIMIT, || Ok((!member.is_alive()).then_some(()))).unwrap();
+    wait::until("the member to be killed", LIMIT, || Ok((!member.is_alive()).then_some(()))).unwrap();
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! Previews of a change, and changes of the large cluster that take the operator several steps.
 
 use std::cell::Cell;
-use std::process::Command;
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -16,16 +15,14 @@ use super::planned::as_planned;
 use super::replicated::{CLUSTER, ROLL_LIMIT, change, pods, restarted, wait_reason};
 use super::writer::{while_writing, with_writer};
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process::{self, Output};
+use crate::harness::ottla::Ottla;
+use crate::harness::process::Output;
+use crate::harness::wait;
 
 /// Runs `ottla` with the lab's kubeconfig.
 fn ottla(lab: &Lab, arguments: &[&str]) -> Result<Output> {
-    let kubectl = lab.kubernetes.kubectl_path();
-    let dir = kubectl.parent().context("kubectl has no directory")?;
-    let mut command = Command::new(lab.context.cli()?);
-    command.args(arguments).arg("--namespace").arg(super::NAMESPACE);
-    command.env("KUBECONFIG", lab.kubernetes.kubeconfig()).env("PATH", dir);
-    process::run("ottla", &mut command, LIMIT)
+    let ottla = Ottla::with_kubectl(lab.context, lab.kubernetes)?;
+    ottla.args(arguments).args(["--namespace", super::NAMESPACE]).output()
 }
 
 /// `ottla plan` previews a change without applying it, and `ottla restart` restarts the pod.
@@ -68,7 +65,7 @@ pub fn previewed(lab: &Lab) -> Result<()> {
     };
     let old_uid = pod()?;
     ottla(lab, &["restart", super::CLUSTER])?.success("ottla restart")?;
-    process::wait_for_slowly("another pod", LIMIT, || {
+    wait::until_slowly("another pod", LIMIT, || {
         Ok((![old_uid.as_str(), ""].contains(&&*pod()?)).then_some(()))
     })?;
     lab.wait_ready(&format!("kafkacluster/{}", super::CLUSTER))
@@ -87,7 +84,7 @@ pub fn renewed(lab: &Lab) -> Result<()> {
     let old_certificate = file("node.pem")?;
     while_writing(lab, || {
         lab.kubectl(&["annotate", "--overwrite", &cluster, "ottla.dev/renew-certificates=now"])?;
-        process::wait_for_slowly("the old CA to be removed", LIMIT * 3, || {
+        wait::until_slowly("the old CA to be removed", LIMIT * 3, || {
             let now = file("authorities.pem")?;
             Ok((now != old && now.len() <= old.len() + 100).then_some(()))
         })?;
@@ -101,7 +98,7 @@ pub fn renewed(lab: &Lab) -> Result<()> {
         let pod = lab.get(&format!("pod/{name}"))?;
         let address = (text(&pod, "/status/podIP"), if name.contains("brokers") { 9091 } else { 9090 });
         // A kubelet is slow to update the files of a Secret.
-        process::wait_for_slowly(&format!("{name} to refuse the old certificate"), LIMIT, || {
+        wait::until_slowly(&format!("{name} to refuse the old certificate"), LIMIT, || {
             Ok((!is_accepted(address, &old_certificate, &ca)?).then_some(()))
         })?;
         ensure!(is_accepted(address, &certificate, &ca)?, "{name} refuses the new certificate");
@@ -134,7 +131,7 @@ pub fn repooled(lab: &Lab) -> Result<()> {
             r#"[{"op":"add","path":"/spec/pools/-","value":{"name":"guests","roles":["broker"],"replicas":1,
                "firstNodeId":200,"storage":{"size":"1Gi","volumes":2}}}]"#,
         )?;
-        process::wait_for_slowly("the new broker to get replicas", LIMIT, || {
+        wait::until_slowly("the new broker to get replicas", LIMIT, || {
             let listed = lab.ottla(CLUSTER, &["nodes", "list", "-o", "json"], "")?.stdout;
             let listed: serde_json::Value = serde_json::from_str(&listed)?;
             let nodes = listed["items"].as_array().context("no list of nodes")?;
@@ -148,7 +145,7 @@ pub fn repooled(lab: &Lab) -> Result<()> {
         let started = Instant::now();
         as_planned(lab, || {
             patch(r#"[{"op":"remove","path":"/spec/pools/2"}]"#)?;
-            process::wait_for_slowly("the pool to be removed", LIMIT, || {
+            wait::until_slowly("the pool to be removed", LIMIT, || {
                 Ok(lab.find(&set)?.is_none().then_some(()))
             })?;
             lab.wait_ready(&cluster)
@@ -228,7 +225,7 @@ pub fn throttled_catch_up(lab: &Lab) -> Result<()> {
         let mut written = 0;
         let mut estimate = None;
         let mut was_throttled = false;
-        process::wait_for_slowly("the third replica", ROLL_LIMIT, || {
+        wait::until_slowly("the third replica", ROLL_LIMIT, || {
             was_throttled = was_throttled
                 || (has_config("topic", "busy", "follower.replication.throttled.replicas")?
                     && has_config("broker", "default", "follower.replication.throttled.rate")?);
@@ -249,7 +246,7 @@ pub fn throttled_catch_up(lab: &Lab) -> Result<()> {
         ensure!(in_sync_count()? == 3, "there is no third replica");
 
         topic(2)?;
-        process::wait_for_slowly("the third replica to be removed", LIMIT, || {
+        wait::until_slowly("the third replica to be removed", LIMIT, || {
             write(1)?;
             Ok(in_sync_count().ok().filter(|count| *count == 2))
         })?;

@@ -11,7 +11,7 @@ use super::replicated::{self, ROLL_LIMIT, pods};
 use super::writer::while_writing;
 use super::{CLUSTER, POD, difference, manifest, topic};
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, status, text};
-use crate::harness::{broker, process};
+use crate::harness::{broker, wait};
 
 /// The longest that the operator runs between two kills.
 const LIFE_MAX_MS: u64 = 2500;
@@ -108,7 +108,7 @@ pub fn roll_interrupted(lab: &Lab) -> Result<()> {
         let before = pods(lab)?;
         let mut seen: BTreeSet<String> = before.values().map(|pod| pod.uid.clone()).collect();
         replicated::change(lab, json!({"config": {"num.partitions": 10 + number}}))?;
-        process::wait_for_slowly("all pods to restart", ROLL_LIMIT, || {
+        wait::until_slowly("all pods to restart", ROLL_LIMIT, || {
             let is_over = replicated::has_reason(lab, "Ready")?;
             let now = pods(lab)?;
             let unavailable = before.len() - now.values().filter(|pod| pod.is_ready).count();
@@ -169,9 +169,8 @@ fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, counts: Counts, left: &
     while left.load(Ordering::Relaxed) > 0 {
         let is_running =
             |pod: &Value| status(pod, "operator").is_ok_and(|status| !status["state"]["running"].is_null());
-        let pod = process::wait_for_slowly("a running operator", LIMIT, || {
-            Ok(lab.operator().ok().filter(is_running))
-        })?;
+        let pod =
+            wait::until_slowly("a running operator", LIMIT, || Ok(lab.operator().ok().filter(is_running)))?;
         random ^= random << 13;
         random ^= random >> 17;
         random ^= random << 5;
@@ -201,7 +200,7 @@ fn replace_operator(lab: &Lab, pod: &str) -> Result<()> {
     ]);
     let held = format!(r#"jsonpath={{.items[?(@.spec.holderIdentity=="{pod}")].metadata.name}}"#);
     lab.kubectl(&["delete", "pod", pod])?;
-    process::wait_for_slowly("the release of the killed operator's Lease", LIMIT, || {
+    wait::until_slowly("the release of the killed operator's Lease", LIMIT, || {
         let lease = lab.kubectl(&["get", "leases", "-o", &held])?;
         // The patch fails if the next pod has just acquired the Lease.
         let patch = ["patch", "lease", lease.trim(), "--type=json", "-p", &release.to_string()];
@@ -246,7 +245,7 @@ fn round(lab: &Lab, number: u32) -> Result<()> {
     if !are_topics_first {
         lab.kubectl(&delete)?;
     }
-    process::wait_for_slowly("the PVC to be deleted", LIMIT, || {
+    wait::until_slowly("the PVC to be deleted", LIMIT, || {
         Ok(lab.find(&format!("pvc/data-{ROUND}-nodes-0"))?.is_none().then_some(()))
     })
 }
@@ -264,7 +263,7 @@ fn restarts(pod: &Value, container: &str) -> u64 {
 
 /// Waits until the broker's pod is ready and satisfies `matches`.
 fn wait_pod(lab: &Lab, what: &str, matches: impl Fn(&Value) -> bool) -> Result<()> {
-    process::wait_for_slowly(what, LIMIT, || {
+    wait::until_slowly(what, LIMIT, || {
         let Some(pod) = lab.find(POD)? else { return Ok(None) };
         let conditions = pod["status"]["conditions"].as_array();
         let is_ready = conditions

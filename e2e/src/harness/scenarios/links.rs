@@ -8,7 +8,9 @@ use serde_json::{Value, json};
 use super::secure::entry;
 use crate::harness::lab::pages::{self, Shell};
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, text};
-use crate::harness::process::{self, Output};
+use crate::harness::ottla::Ottla;
+use crate::harness::process::Output;
+use crate::harness::wait;
 
 const SOURCE: &str = "main";
 const TARGET: &str = "standby";
@@ -33,12 +35,10 @@ pub fn example_copies(lab: &Lab) -> Result<()> {
 /// A `KafkaTopic` that adopts a copy leaves the link's configs alone, and names the link.
 fn topic_yields(lab: &Lab) -> Result<()> {
     let has_retention =
-        || Ok(ottla(lab, TARGET, "topics describe shop.orders")?.contains("retention.ms=86400000"));
+        || Ok(lab.as_admin(TARGET, "topics describe shop.orders")?.contains("retention.ms=86400000"));
     let patch = json!({"spec": {"config": {"retention.ms": 86_400_000}}}).to_string();
     lab.kubectl(&["patch", "kafkatopic/shop.orders", "--type=merge", "-p", &patch])?;
-    process::wait_for_slowly("the copy's retention", LIMIT, || {
-        has_retention().map(|has: bool| has.then_some(()))
-    })?;
+    wait::until_slowly("the copy's retention", LIMIT, || has_retention().map(|has: bool| has.then_some(())))?;
 
     let spec = json!({"cluster": TARGET, "topicName": "shop.orders", "adopt": true, "deletionPolicy": "Retain", "config": {"retention.ms": 1000}});
     apply(lab, "KafkaTopic", "copy", spec)?;
@@ -56,10 +56,10 @@ pub fn grant_revoked(lab: &Lab) -> Result<()> {
     let brokers =
         || lab.kubectl(&["get", "pods", "-l", "ottla.dev/pool", "-o", "jsonpath={.items[*].metadata.uid}"]);
     let before = brokers()?;
-    ottla(lab, SOURCE, "topics create salaries")?;
+    lab.as_admin(SOURCE, "topics create salaries")?;
     follow(lab, "links-across-namespaces.md")?;
 
-    let topics = ottla(lab, TARGET, "topics list -o name")?;
+    let topics = lab.as_admin(TARGET, "topics list -o name")?;
     ensure!(topics.contains("audit.logins") && !topics.contains("salaries"), "the target has {topics}");
     let get = |object| lab.kubernetes.get(&["-n", "backup", object]);
     let link = get("okml/audit")?.context("the link is gone")?;
@@ -80,7 +80,7 @@ pub fn grant_revoked(lab: &Lab) -> Result<()> {
 
 /// A source that is given by its address needs a labelled Secret with the right password.
 pub fn secrets_opt_in(lab: &Lab) -> Result<()> {
-    ottla(lab, SOURCE, "topics create outside.a")?;
+    lab.as_admin(SOURCE, "topics create outside.a")?;
     let acls = json!([
         {"resource": {"type": "topic", "name": "*"}, "operations": ["Read", "DescribeConfigs"]},
         {"resource": {"type": "group", "name": "*"}, "operations": ["Describe"]},
@@ -131,7 +131,7 @@ pub fn secrets_opt_in(lab: &Lab) -> Result<()> {
 /// Two workers promote a topic while it is written to. A group that stopped on the source reads exactly the rest.
 pub fn promoted_under_load(lab: &Lab) -> Result<()> {
     const TOPIC: &str = "load.a";
-    ottla(lab, SOURCE, &format!("topics create {TOPIC} --partitions 4"))?;
+    lab.as_admin(SOURCE, &format!("topics create {TOPIC} --partitions 4"))?;
     let mut link = spec("load", json!({"cluster": SOURCE}));
     link["workers"] = json!({"replicas": 2});
     apply(lab, "KafkaMirrorLink", "load", link)?;
@@ -139,7 +139,7 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
 
     let acknowledged = AtomicUsize::new(0);
     let wait_written = |count| {
-        process::wait_for("records on the source", LIMIT, || {
+        wait::until("records on the source", LIMIT, || {
             Ok((acknowledged.load(Ordering::Relaxed) >= count).then_some(()))
         })
     };
@@ -147,7 +147,7 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
     let first = std::thread::scope(|scope| {
         // The writer stops when the source is fenced, or else at the timeout.
         let writer = scope.spawn(|| {
-            process::wait_for("the source to refuse records", LIMIT * 2, || {
+            wait::until("the source to refuse records", LIMIT * 2, || {
                 let next = acknowledged.load(Ordering::Relaxed);
                 let lines: String = (next..next + BATCH).map(|number| format!("{number:08}\n")).collect();
                 let refusal = produce(lab, SOURCE, TOPIC, &lines)?.success("produce").err();
@@ -159,8 +159,7 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
         });
         wait_written(4 * BATCH)?;
 
-        let first = ottla(
-            lab,
+        let first = lab.as_admin(
             SOURCE,
             &format!("consume {TOPIC} --group load.readers --from-beginning --max-messages 1234"),
         )?;
@@ -175,8 +174,8 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
         Ok(first)
     })?;
 
-    let rest =
-        ottla(lab, TARGET, &format!("consume {TOPIC} --group load.readers --from-beginning --exit-at-end"))?;
+    let rest = lab
+        .as_admin(TARGET, &format!("consume {TOPIC} --group load.readers --from-beginning --exit-at-end"))?;
     let read = sorted(&(first + &rest));
     let written = records(lab, SOURCE, TOPIC)?;
     ensure!(written.len() >= acknowledged.into_inner(), "the source has only {} records", written.len());
@@ -201,7 +200,7 @@ pub fn failed_over_without_source(lab: &Lab) -> Result<()> {
     let mut link = spec("lost", json!({"cluster": SOURCE}));
     apply(lab, "KafkaMirrorLink", "lost", link.clone())?;
     for topic in ["lost.a", "lost.b"] {
-        ottla(lab, SOURCE, &format!("topics create {topic}"))?;
+        lab.as_admin(SOURCE, &format!("topics create {topic}"))?;
         produce(lab, SOURCE, topic, "copied\n")?.success("produce")?;
         wait_copied(lab, topic)?;
     }
@@ -277,7 +276,7 @@ fn wait_reason(lab: &Lab, link: &str, reason: &str) -> Result<Value> {
 
 /// Waits until the status of the link's present spec satisfies `holds`.
 fn wait_status(lab: &Lab, name: &str, what: &str, holds: impl Fn(&Value) -> bool) -> Result<Value> {
-    let waited = process::wait_for_slowly(&format!("link {name}: {what}"), LIMIT, || {
+    let waited = wait::until_slowly(&format!("link {name}: {what}"), LIMIT, || {
         let link = lab.get(&format!("okml/{name}"))?;
         Ok((link["status"]["observedGeneration"] == link["metadata"]["generation"] && holds(&link))
             .then_some(link))
@@ -288,14 +287,14 @@ fn wait_status(lab: &Lab, name: &str, what: &str, holds: impl Fn(&Value) -> bool
 /// Waits until a cluster has neither a password nor ACLs of a link.
 fn wait_revoked(lab: &Lab, cluster: &str, link: &Value) -> Result<()> {
     let uid = text(link, "/metadata/uid");
-    process::wait_for_slowly("the link's credentials to be revoked", LIMIT, || {
-        let stored = ottla(lab, cluster, "users list")? + &ottla(lab, cluster, "acls list")?;
+    wait::until_slowly("the link's credentials to be revoked", LIMIT, || {
+        let stored = lab.as_admin(cluster, "users list")? + &lab.as_admin(cluster, "acls list")?;
         Ok((!stored.contains(uid)).then_some(()))
     })
 }
 
 fn wait_copied(lab: &Lab, topic: &str) -> Result<()> {
-    let waited = process::wait_for_slowly(&format!("the copy of {topic}"), LIMIT, || {
+    let waited = wait::until_slowly(&format!("the copy of {topic}"), LIMIT, || {
         let source = records(lab, SOURCE, topic);
         let target = records(lab, TARGET, topic);
         Ok(matches!((source, target), (Ok(source), Ok(target)) if source == target).then_some(()))
@@ -310,7 +309,7 @@ fn ensure_read_only(lab: &Lab, topic: &str) -> Result<()> {
 }
 
 fn records(lab: &Lab, cluster: &str, topic: &str) -> Result<Vec<String>> {
-    Ok(sorted(&ottla(lab, cluster, &format!("consume {topic} --from-beginning --exit-at-end"))?))
+    Ok(sorted(&lab.as_admin(cluster, &format!("consume {topic} --from-beginning --exit-at-end"))?))
 }
 
 fn sorted(text: &str) -> Vec<String> {
@@ -319,27 +318,9 @@ fn sorted(text: &str) -> Vec<String> {
     lines
 }
 
-/// `ottla` in a cluster's pod, where it has every right.
-fn ottla(lab: &Lab, cluster: &str, arguments: &str) -> Result<String> {
-    let pod = format!("{cluster}-nodes-0");
-    lab.kubectl(&["exec", &pod, "--", "ottla"].into_iter().chain(arguments.split(' ')).collect::<Vec<_>>())
-}
-
 fn produce(lab: &Lab, cluster: &str, topic: &str, lines: &str) -> Result<Output> {
-    let mut kubectl = std::process::Command::new(lab.kubernetes.kubectl_path());
-    kubectl.args([
-        "exec",
-        "-i",
-        "-n",
-        NAMESPACE,
-        &format!("{cluster}-nodes-0"),
-        "--",
-        "ottla",
-        "produce",
-        topic,
-    ]);
-    kubectl.env("KUBECONFIG", lab.kubernetes.kubeconfig());
-    process::run_with_input("kubectl", &mut kubectl, process::input(lines)?, LIMIT)
+    let ottla = Ottla::in_pod(lab.kubernetes, NAMESPACE, &format!("{cluster}-nodes-0"));
+    ottla.args(["produce", topic]).input(lines).output()
 }
 
 /// The links and their workers, for the message of a check that failed.

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
+use crate::harness::wait;
 
 /// Selects the pods of brokers and controllers.
 pub const NODES: &str = "ottla.dev/pool";
@@ -33,10 +33,8 @@ pub fn plan(lab: &Lab, old: &str, new: &str) -> Result<Vec<Value>> {
     let file = lab.context.scratch("plan")?.join("old.yaml");
     fs::write(&file, old)?;
 
-    let mut ottla = Command::new(lab.context.cli()?);
-    ottla.args(["plan", "--prune", "-o", "json", "-n", &lab.namespace, "-f", "-", "--from"]).arg(file);
-    let output =
-        process::run_with_input("ottla", &mut ottla, process::input(new)?, LIMIT)?.success("ottla plan")?;
+    let plan = Ottla::new(lab.context)?.args(["plan", "--prune", "-o", "json", "-n", &lab.namespace]);
+    let output = plan.args(["-f", "-", "--from"]).arg(file).input(new).run()?;
     serde_json::from_str::<Value>(&output.stdout)?["changes"]
         .as_array()
         .cloned()
@@ -57,10 +55,8 @@ pub fn check_nodes(lab: &Lab, changes: &[Value], before: &BTreeMap<String, Strin
     let named = changes.iter().filter_map(|change| change["pods"].as_array()).flatten();
     let named: BTreeSet<&str> = named.filter_map(Value::as_str).collect();
 
-    let replaced = process::wait_for_slowly(
-        &format!("the planned pods {named:?} to be replaced or deleted"),
-        LIMIT,
-        || {
+    let replaced =
+        wait::until_slowly(&format!("the planned pods {named:?} to be replaced or deleted"), LIMIT, || {
             let now = pod_uids(lab, NODES)?;
             let replaced: BTreeSet<&str> = before
                 .keys()
@@ -68,9 +64,8 @@ pub fn check_nodes(lab: &Lab, changes: &[Value], before: &BTreeMap<String, Strin
                 .map(String::as_str)
                 .collect();
             Ok(replaced.is_superset(&named).then_some(replaced))
-        },
-    )
-    .with_context(|| lab.describe())?;
+        })
+        .with_context(|| lab.describe())?;
 
     ensure!(
         replaced == named,

@@ -11,7 +11,7 @@ use super::planned::as_planned;
 use super::writer::{while_writing, with_writer, without_writing};
 use crate::harness::lab::pages::{self, Example, Page, Shell};
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::{process, timing};
+use crate::harness::{timing, wait};
 
 /// The cluster of `examples/separate-controllers.yaml`, its topic, its number of brokers, and the first broker's id.
 pub const CLUSTER: &str = "large";
@@ -46,7 +46,7 @@ pub fn racks(lab: &Lab) -> Result<()> {
     );
     lab.apply(&manifest.replace(internal, &more))?;
     let cluster = format!("kafkacluster/{CLUSTER}");
-    process::wait_for_slowly("the status to name the node without a rack", LIMIT, || {
+    wait::until_slowly("the status to name the node without a rack", LIMIT, || {
         let status = lab.get(&cluster)?["status"].to_string();
         Ok(status.contains(&format!("{RACK_LABEL} is missing on node-3: ")).then_some(()))
     })
@@ -105,7 +105,7 @@ pub fn rolled(lab: &Lab) -> Result<()> {
 
         let started = Instant::now();
         change(lab, json!({"config": {"num.partitions": 7}}))?;
-        process::wait_for_slowly("all pods to restart", ROLL_LIMIT, || {
+        wait::until_slowly("all pods to restart", ROLL_LIMIT, || {
             let now = pods(lab)?;
             let unavailable = now.values().filter(|pod| !pod.is_ready).count() + PODS - now.len();
             ensure!(unavailable <= 1, "{unavailable} pods are unavailable at once");
@@ -126,7 +126,7 @@ pub fn rolled(lab: &Lab) -> Result<()> {
 
     // The deadline is well below the 300 s after which the controller would elect them without the operator.
     let started = Instant::now();
-    process::wait_for_slowly("the preferred leaders to lead again", LIMIT, || {
+    wait::until_slowly("the preferred leaders to lead again", LIMIT, || {
         let described = lab.ottla(CLUSTER, &["topics", "describe", TOPIC, "-o", "json"], "")?.stdout;
         let described: Value = serde_json::from_str(&described)?;
         let partitions = described["items"][0]["partitions"].as_array().context("no partitions")?;
@@ -166,7 +166,7 @@ pub fn scaled(lab: &Lab) -> Result<()> {
     while_writing(lab, || {
         let started = Instant::now();
         set_replicas(lab, "brokers", BROKERS + 2)?;
-        process::wait_for_slowly("the new brokers to get replicas", LIMIT, || {
+        wait::until_slowly("the new brokers to get replicas", LIMIT, || {
             let replicas = replicas()?;
             let is_even = replicas.len() == BROKERS + 2 && replicas.iter().all(|count| *count >= 3);
             Ok(is_even.then_some(()))
@@ -177,7 +177,7 @@ pub fn scaled(lab: &Lab) -> Result<()> {
         cordoned(lab)?;
         let started = Instant::now();
         set_replicas(lab, "brokers", BROKERS)?;
-        process::wait_for_slowly("the PVCs of the removed brokers to be deleted", LIMIT, || {
+        wait::until_slowly("the PVCs of the removed brokers to be deleted", LIMIT, || {
             let claims = [lab.find(&claim(BROKERS))?, lab.find(&claim(BROKERS + 1))?];
             Ok(claims.iter().all(Option::is_none).then_some(()))
         })?;
@@ -218,7 +218,7 @@ fn cordoned(lab: &Lab) -> Result<()> {
     for (count, reason, is_cordoned) in [(BROKERS + 1, "BrokerInUse", true), (BROKERS + 2, "Ready", false)] {
         set_replicas(lab, "brokers", count)?;
         wait_reason(lab, reason)?;
-        process::wait_for_slowly("the cordon to follow", LIMIT, || {
+        wait::until_slowly("the cordon to follow", LIMIT, || {
             let described = lab.ottla(CLUSTER, &["nodes", "describe", &last], "")?.stdout;
             let is_shown = described.split_whitespace().any(|word| word == "cordoned");
             Ok((is_shown == is_cordoned).then_some(()))
@@ -243,7 +243,7 @@ pub fn reformed(lab: &Lab) -> Result<()> {
             let started = Instant::now();
             as_planned(lab, || {
                 set_replicas(lab, "controllers", count)?;
-                process::wait_for_slowly("the voters to change", LIMIT, || {
+                wait::until_slowly("the voters to change", LIMIT, || {
                     Ok((voters()? == count && pods(lab)?.len() == BROKERS + count).then_some(()))
                 })?;
                 lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))
@@ -252,7 +252,7 @@ pub fn reformed(lab: &Lab) -> Result<()> {
         }
         Ok(())
     })?;
-    process::wait_for_slowly("the PVCs of the removed controllers to be deleted", LIMIT, || {
+    wait::until_slowly("the PVCs of the removed controllers to be deleted", LIMIT, || {
         let claims = [3, 4].map(|id| lab.find(&format!("pvc/data-{CLUSTER}-controllers-{id}")));
         let claims = claims.into_iter().collect::<Result<Vec<_>>>()?;
         Ok(claims.iter().all(Option::is_none).then_some(()))
@@ -281,10 +281,10 @@ pub fn replace(lab: &Lab, volume: &str, pod: &str) -> Result<()> {
     let lost = uid()?;
     lab.kubectl(&["delete", &claim, "--wait=false"])?;
     lab.kubectl(&["delete", &format!("pod/{pod}")])?;
-    process::wait_for_slowly("a new PVC", LIMIT, || {
+    wait::until_slowly("a new PVC", LIMIT, || {
         Ok((![lost.as_str(), ""].contains(&uid()?.as_str())).then_some(()))
     })?;
-    process::wait_for_slowly("the pod to become ready on its new volume", LIMIT, || {
+    wait::until_slowly("the pod to become ready on its new volume", LIMIT, || {
         Ok(pods(lab)?.get(pod).is_some_and(|pod| pod.is_ready).then_some(()))
     })?;
     lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
@@ -361,7 +361,7 @@ pub fn deleted_together(lab: &Lab) -> Result<()> {
 
         // Both need the operator to annotate their racks.
         lab.scale_operator(1)?;
-        process::wait_for_slowly("the second broker to come back", LIMIT, || {
+        wait::until_slowly("the second broker to come back", LIMIT, || {
             Ok(lab.find(&second)?.filter(|now| now["metadata"]["uid"] != pod["metadata"]["uid"]).map(drop))
         })
     })?;
@@ -385,7 +385,7 @@ pub fn change(lab: &Lab, spec: Value) -> Result<()> {
 
 /// Waits until the cluster's first condition has this reason for the current generation.
 pub fn wait_reason(lab: &Lab, reason: &str) -> Result<()> {
-    process::wait_for_slowly(&format!("the cluster's reason to be {reason}"), ROLL_LIMIT, || {
+    wait::until_slowly(&format!("the cluster's reason to be {reason}"), ROLL_LIMIT, || {
         Ok(has_reason(lab, reason)?.then_some(()))
     })
 }

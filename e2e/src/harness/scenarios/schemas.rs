@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::harness::lab::{LIMIT, Lab, text};
 use crate::harness::monitoring::health_checks;
-use crate::harness::process;
+use crate::harness::wait;
 
 /// Needs the cluster `main` with a ready registry. Its subjects start with `git-`, and it leaves no resource behind.
 pub fn lifecycle(lab: &Lab) -> Result<()> {
@@ -93,7 +93,7 @@ fn apply(lab: &Lab, name: &str, mut spec: Value) -> Result<()> {
 /// Waits until the current spec has this reason, checks Argo CD's health and the version, and returns the status.
 fn expect(lab: &Lab, name: &str, reason: &str, health: &str, version: Option<i64>) -> Result<Value> {
     let mut found = Value::Null;
-    let waited = process::wait_for_slowly(&format!("KafkaSchema {name} to report {reason}"), LIMIT, || {
+    let waited = wait::until_slowly(&format!("KafkaSchema {name} to report {reason}"), LIMIT, || {
         found = lab.get(&format!("kafkaschema/{name}"))?;
         let is_current = found["status"]["observedGeneration"] == found["metadata"]["generation"];
         Ok((is_current && text(&found, "/status/conditions/0/reason") == reason).then_some(()))

@@ -14,7 +14,7 @@ use super::replicated::{self, ROLL_LIMIT};
 use super::writer::{while_writing, with_writer};
 use crate::harness::compat::kafka_tools::Jvm;
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process;
+use crate::harness::{process, wait};
 
 /// The cluster of [`MANIFEST`].
 pub const CLUSTER: &str = "secure";
@@ -154,7 +154,7 @@ pub fn listener_ca_replaced(lab: &Lab) -> Result<()> {
     let old_ca = listener_cas(lab)?.concat();
     let old = entry(lab, "secure-listeners", "external.pem")?;
     lab.kubectl(&["annotate", RESOURCE, "ottla.dev/replace-listener-ca=1"])?;
-    process::wait_for_slowly("the user's Secret to have both CAs", LIMIT, || {
+    wait::until_slowly("the user's Secret to have both CAs", LIMIT, || {
         let cas = listener_cas(lab)?;
         let given = entry(lab, "shop", "ca.crt")?;
         Ok((cas.len() == 2 && cas.iter().all(|ca| given.contains(ca))).then_some(()))
@@ -164,7 +164,7 @@ pub fn listener_ca_replaced(lab: &Lab) -> Result<()> {
     writes(lab, &credentials)?;
     wait_presented(lab, &old)?;
     writes(lab, &credentials)?;
-    process::wait_for_slowly("the old CA to be dropped", ROLL_LIMIT, || {
+    wait::until_slowly("the old CA to be dropped", ROLL_LIMIT, || {
         Ok((!entry(lab, "secure-cluster-ca-cert", "ca.crt")?.contains(&old_ca)).then_some(()))
     })?;
     ensure!(containers == self::containers(lab)?, "a container was restarted");
@@ -223,7 +223,7 @@ pub fn certificates_from_elsewhere(lab: &Lab) -> Result<()> {
     set_source(json!({"issuerRef": {"name": "company"}}))?;
 
     let certificate = "certificates.cert-manager.io/secure-external-tls";
-    let requested = process::wait_for_slowly("the Certificate", LIMIT, || lab.find(certificate))?;
+    let requested = wait::until_slowly("the Certificate", LIMIT, || lab.find(certificate))?;
     let addresses: Vec<String> = serde_json::from_value(requested["spec"]["ipAddresses"].clone())?;
     let issue = |secret: &str| {
         let issued = rcgen::generate_simple_self_signed(addresses.clone())?;
@@ -238,7 +238,7 @@ pub fn certificates_from_elsewhere(lab: &Lab) -> Result<()> {
     ensure!(lab.find(certificate)?.is_none(), "the unused Certificate is still there");
 
     presents_after(&|| issue("own"))?;
-    process::wait_for_slowly("the user's Secret to follow", LIMIT, || {
+    wait::until_slowly("the user's Secret to follow", LIMIT, || {
         Ok(entry(lab, "shop", "ca.crt")?.contains(&entry(lab, "own", "ca.crt")?).then_some(()))
     })?;
     writes(lab, &Credentials::for_user(lab, "shop")?)?;
@@ -251,7 +251,7 @@ pub fn certificates_from_elsewhere(lab: &Lab) -> Result<()> {
 /// The cluster's CAs and certificates are deleted with it.
 pub fn deleted(lab: &Lab) -> Result<()> {
     super::delete_cluster(lab, CLUSTER)?;
-    process::wait_for_slowly("the cluster's Secrets to be deleted", LIMIT, || {
+    wait::until_slowly("the cluster's Secrets to be deleted", LIMIT, || {
         Ok((!lab.kubectl(&["get", "secrets", "-o", "name"])?.contains("secret/secure-")).then_some(()))
     })
 }
@@ -347,14 +347,14 @@ fn containers(lab: &Lab) -> Result<BTreeMap<String, String>> {
 /// Waits until the listener `external` has another key store than `old`, and every broker presents its certificate.
 fn wait_presented(lab: &Lab, old: &str) -> Result<()> {
     let compact = |text: &str| text.split_whitespace().collect::<String>();
-    let new = process::wait_for_slowly("a new certificate", ROLL_LIMIT, || {
+    let new = wait::until_slowly("a new certificate", ROLL_LIMIT, || {
         Ok(Some(entry(lab, "secure-listeners", "external.pem")?).filter(|new| new != old))
     })?;
     let certificate = compact(&new[new.find("-----BEGIN CERTIFICATE").context("no certificate")?..]);
 
     for pod in pods(lab)? {
         let address = format!("{}:9094", text(&pod, "/status/podIP"));
-        process::wait_for_slowly(&format!("{address} to present the new certificate"), LIMIT, || {
+        wait::until_slowly(&format!("{address} to present the new certificate"), LIMIT, || {
             let mut keytool = Command::new("keytool");
             keytool.args(["-printcert", "-rfc", "-sslserver", &address]);
             Ok(compact(&process::run("keytool", &mut keytool, LIMIT)?.stdout)

@@ -10,7 +10,7 @@ use super::replicated::{CLUSTER, ROLL_LIMIT, TOPIC, change, pods, restarted, wai
 use super::writer::while_writing;
 use crate::harness::lab::{Lab, text};
 use crate::harness::packaging::{dist, image, previous, tag};
-use crate::harness::process;
+use crate::harness::wait;
 
 /// The same programs under the tag that `docs/operations/upgrade.md` uses.
 pub const NEXT: &str = "docker.io/library/ottla:next";
@@ -78,7 +78,7 @@ pub fn upgrade_operator(lab: &Lab) -> Result<()> {
 }
 
 pub fn wait_for_leader(lab: &Lab, image: &str) -> Result<()> {
-    process::wait_for_slowly("the new operator to lead", ROLL_LIMIT, || {
+    wait::until_slowly("the new operator to lead", ROLL_LIMIT, || {
         let pod = lab.operator()?;
         let lease = lab.find("lease/ottla-operator")?;
         let is_new = text(&pod, "/spec/containers/0/image") == image;
@@ -106,7 +106,7 @@ pub fn reverted(lab: &Lab) -> Result<()> {
         let broken = restarted(lab, &before)?;
         ensure!(broken.len() == 1, "restarted pods: {broken:?}");
         change(lab, json!({"image": NEXT}))?;
-        process::wait_for_slowly("a second pod to restart", ROLL_LIMIT, || {
+        wait::until_slowly("a second pod to restart", ROLL_LIMIT, || {
             Ok((restarted(lab, &before)?.len() > 1).then_some(()))
         })?;
         change(lab, json!({"image": null}))?;

@@ -7,7 +7,7 @@ use super::replicated::ROLL_LIMIT;
 use super::secure::{CLUSTER, entry};
 use crate::harness::lab::pages::{self, Example, Page, Shell};
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process;
+use crate::harness::wait;
 
 /// The pages about users work as written.
 pub fn pages_work(lab: &Lab) -> Result<()> {
@@ -43,7 +43,7 @@ pub fn certificate_revoked(lab: &Lab) -> Result<()> {
     let old = keystore()?;
     let cas = entry(lab, "audit", "ca.crt")?;
     lab.kubectl(&["annotate", "kafkauser/audit", "ottla.dev/renew-credentials=leaked"])?;
-    process::wait_for_slowly("a new certificate", LIMIT, || Ok((keystore()? != old).then_some(())))?;
+    wait::until_slowly("a new certificate", LIMIT, || Ok((keystore()? != old).then_some(())))?;
 
     let new = keystore()?;
     for node in 0..3 {
@@ -51,7 +51,7 @@ pub fn certificate_revoked(lab: &Lab) -> Result<()> {
         let accepts = |keystore: &str| {
             is_accepted((text(&pod, "/status/podIP"), 9095), keystore.as_bytes(), cas.as_bytes())
         };
-        process::wait_for_slowly("the old certificate to be refused", ROLL_LIMIT, || {
+        wait::until_slowly("the old certificate to be refused", ROLL_LIMIT, || {
             Ok((!accepts(&old)?).then_some(()))
         })?;
         ensure!(accepts(&new)?, "node {node} refuses the new certificate");

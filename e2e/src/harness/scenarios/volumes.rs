@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{CLAIM, CLUSTER, POD, delete_cluster, manifest};
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, text};
-use crate::harness::process;
+use crate::harness::wait;
 
 const OTHER: &str = "other";
 const OTHER_CLAIM: &str = "data-other-nodes-0";
@@ -35,7 +35,7 @@ pub fn foreign(lab: &Lab) -> Result<()> {
     let before = files(&foreign)?;
     bind(lab, &claim, &foreign)?;
     lab.apply(cluster)?;
-    process::wait_for_slowly("the refusal of the volume", LIMIT, || {
+    wait::until_slowly("the refusal of the volume", LIMIT, || {
         let status = lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].clone();
         let conditions = status["conditions"].as_array().cloned().unwrap_or_default();
         let names_other_cluster = |one: &Value| {
@@ -107,7 +107,7 @@ pub fn levelled(lab: &Lab) -> Result<()> {
     let throttles = lab.ottla(NAME, &["configs", "describe", "broker", "default"], "")?.stdout;
     ensure!(!throttles.contains("log.dirs.io"), "a throttle is left: {throttles}");
     lab.kubectl(&["delete", &format!("pod/{NAME}-nodes-0")])?;
-    process::wait_for_slowly("the broker to be back", LIMIT, || Ok(mebibytes().ok()))?;
+    wait::until_slowly("the broker to be back", LIMIT, || Ok(mebibytes().ok()))?;
     ensure!(mebibytes()? == [3, 3], "the volumes have {:?} MiB", mebibytes()?);
     for topic in ["a", "c"] {
         ensure!(lab.consume(NAME, topic)? == written, "{topic} has other records");
@@ -133,11 +133,10 @@ pub fn stateful_set_deleted(lab: &Lab) -> Result<()> {
     let old_pod = uid(&lab.get(&pod)?);
     let old_claim = uid(&lab.get(&claim)?);
     lab.kubectl(&["delete", &format!("statefulset/{NAME}-nodes")])?;
-    process::wait_for_slowly("a new pod", LIMIT, || Ok(lab.find(&pod)?.filter(|pod| uid(pod) != old_pod)))?;
+    wait::until_slowly("a new pod", LIMIT, || Ok(lab.find(&pod)?.filter(|pod| uid(pod) != old_pod)))?;
     lab.wait_ready(&pod)?;
     ensure!(uid(&lab.get(&claim)?) == old_claim, "the PVC was deleted with the StatefulSet");
-    let read =
-        process::wait_for_slowly("the broker to be reachable", LIMIT, || Ok(lab.consume(NAME, "t").ok()))?;
+    let read = wait::until_slowly("the broker to be reachable", LIMIT, || Ok(lab.consume(NAME, "t").ok()))?;
     ensure!(read == written, "wrote {written:?}, read back {read:?}");
 
     delete_cluster(lab, NAME)?;

@@ -12,7 +12,7 @@ use env::machine::Machine;
 
 use super::replicated::{CLUSTER, TOPIC};
 use crate::harness::lab::{LIMIT, Lab};
-use crate::harness::{process, timing};
+use crate::harness::{timing, wait};
 
 /// The longest that a record should wait for its acknowledgement.
 const GAP_TARGET: Duration = Duration::from_secs(5);
@@ -34,7 +34,7 @@ impl Writer {
     pub fn wait_for_progress(&self) -> Result<()> {
         // The current round may have started before the call.
         let expected = self.rounds.load(Ordering::Relaxed) + 2;
-        process::wait_for("every partition to acknowledge a new record", LIMIT, || {
+        wait::until("every partition to acknowledge a new record", LIMIT, || {
             Ok((self.rounds.load(Ordering::Relaxed) >= expected).then_some(()))
         })
     }
@@ -85,7 +85,7 @@ pub fn without_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()
 }
 
 fn wait_in_sync(lab: &Lab) -> Result<()> {
-    process::wait_for_slowly("all replicas to be in sync", LIMIT, || {
+    wait::until_slowly("all replicas to be in sync", LIMIT, || {
         // The command fails while any partition is under-replicated.
         Ok(lab.ottla(CLUSTER, &["topics", "describe", "--under-replicated"], "").ok().map(drop))
     })

@@ -11,6 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::process::{self, Process};
 use crate::harness::toolchains::require;
+use crate::harness::wait;
 
 /// The encryption types 18, 17, 20 and 19. A principal has a key of each unless its options say otherwise.
 pub const AES_TYPES: [&str; 4] = [
@@ -112,7 +113,7 @@ impl Kdc {
     fn serve(&mut self, command: &mut Command) -> Result<()> {
         self.stop();
         let mut kdc = Process::spawn("krb5kdc", command.arg("-n"), &self.dir.join("kdc.log"))?;
-        process::wait_for("the KDC to listen", LIMIT, || {
+        wait::until("the KDC to listen", LIMIT, || {
             ensure!(kdc.status()?.is_none(), "the KDC exited:\n{}", process::tail(&self.log()?, 20));
             Ok(TcpStream::connect(self.address()).ok())
         })?;

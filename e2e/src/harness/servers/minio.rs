@@ -15,6 +15,7 @@ use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::process::{self, Process};
 use crate::harness::toolchains::conda;
+use crate::harness::wait;
 
 /// The one key of the built-in KMS.
 pub const KMS_KEY: &str = "ottla-test-key";
@@ -85,10 +86,8 @@ impl Minio {
 
         let log = self.dir.join("log");
         self.process = Some(Process::spawn("minio", command.arg(self.dir()).current_dir(&self.dir), &log)?);
-        process::wait_for_slowly("MinIO", LIMIT, || {
-            Ok(self.request("s3", "", &["-H", UNSIGNED]).ok().map(drop))
-        })
-        .with_context(|| process::tail(&std::fs::read_to_string(&log).unwrap_or_default(), 20))
+        wait::until_slowly("MinIO", LIMIT, || Ok(self.request("s3", "", &["-H", UNSIGNED]).ok().map(drop)))
+            .with_context(|| process::tail(&std::fs::read_to_string(&log).unwrap_or_default(), 20))
     }
 
     pub fn address(&self) -> SocketAddr {

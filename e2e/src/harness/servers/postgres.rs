@@ -12,9 +12,9 @@ use tempfile::TempDir;
 
 use crate::harness::host::port::Port;
 use crate::harness::lab::LIMIT;
-use crate::harness::mirror::eventually;
 use crate::harness::process::{self, Process};
 use crate::harness::toolchains::require;
+use crate::harness::wait::eventually;
 
 const VERSIONS: &str = "/usr/lib/postgresql";
 /// PostgreSQL refuses to run as root.

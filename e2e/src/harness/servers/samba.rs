@@ -11,6 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::process::{self, Process};
 use crate::harness::toolchains::require;
+use crate::harness::wait;
 
 pub const REALM: &str = "AD.TEST";
 const USERS: &str = "CN=Users,DC=ad,DC=test";
@@ -50,7 +51,7 @@ impl Domain {
 
         let log = dir.join("samba.log");
         let mut samba = Process::spawn("samba", &mut command, &log)?;
-        process::wait_for("Samba's KDC to listen", LIMIT, || {
+        wait::until("Samba's KDC to listen", LIMIT, || {
             ensure!(samba.status()?.is_none(), "Samba exited:\n{}", std::fs::read_to_string(&log)?);
             Ok(TcpStream::connect((Ipv4Addr::LOCALHOST, port.number())).ok())
         })?;

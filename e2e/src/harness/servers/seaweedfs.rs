@@ -11,6 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::process::{self, Process};
 use crate::harness::toolchains::conda;
+use crate::harness::wait;
 
 const PACKAGE: &str = "seaweedfs=4.18";
 const LIMIT: Duration = Duration::from_secs(120);
@@ -58,7 +59,7 @@ impl SeaweedFs {
         let seaweedfs = SeaweedFs { _process: process, listeners };
 
         let client = seaweedfs.client();
-        process::wait_for_slowly("SeaweedFS", LIMIT, || {
+        wait::until_slowly("SeaweedFS", LIMIT, || {
             Ok(client.request("s3", BUCKET, &["-X", "PUT", "-H", UNSIGNED]).ok().map(drop))
         })
         .with_context(|| process::tail(&std::fs::read_to_string(&log).unwrap_or_default(), 20))?;

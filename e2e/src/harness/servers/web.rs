@@ -7,8 +7,8 @@ use std::process::Command;
 use anyhow::Result;
 
 use crate::harness::host::port::Port;
-use crate::harness::mirror::eventually;
 use crate::harness::process::Process;
+use crate::harness::wait::eventually;
 
 /// Serves the files of a directory over HTTP.
 pub struct WebServer {

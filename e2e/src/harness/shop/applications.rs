@@ -10,6 +10,7 @@ use anyhow::{Result, bail, ensure};
 use super::commands::properties;
 use crate::harness::lab::{LIMIT, Lab};
 use crate::harness::process::{self, Process};
+use crate::harness::wait;
 
 pub struct Application {
     name: &'static str,
@@ -57,7 +58,7 @@ impl Application {
     }
 
     pub fn wait_until(&mut self, holds: impl Fn(Vec<String>) -> bool) -> Result<()> {
-        let waited = process::wait_for_slowly(&format!("the progress of {}", self.name), LIMIT, || {
+        let waited = wait::until_slowly(&format!("the progress of {}", self.name), LIMIT, || {
             ensure!(self.process.status()?.is_none(), "{} has exited", self.name);
             Ok(holds(self.finished()?).then_some(()))
         });

@@ -1,13 +1,12 @@
 //! `ottla` against the stage's clusters.
 
 use std::path::PathBuf;
-use std::process::Command;
 
 use anyhow::Result;
 use serde_json::Value;
 
-use crate::harness::lab::{LIMIT, Lab};
-use crate::harness::process;
+use crate::harness::lab::Lab;
+use crate::harness::ottla::Ottla;
 use crate::harness::scenarios::secure::entry;
 
 /// A file with the client properties of a cluster's user `shop`.
@@ -19,21 +18,13 @@ pub fn properties(lab: &Lab, cluster: &str) -> Result<PathBuf> {
 
 /// On this host, as that user.
 pub fn as_user(lab: &Lab, cluster: &str, arguments: &[&str], input: &str) -> Result<String> {
-    let name = arguments.join(" ");
-    let mut ottla = Command::new(lab.context.cli()?);
-    ottla.args(arguments).arg("--command-config").arg(properties(lab, cluster)?);
-    Ok(process::run_with_input(&name, &mut ottla, process::input(input)?, LIMIT)?.success(&name)?.stdout)
-}
-
-/// In a cluster's pod, where it has every right.
-pub fn as_admin(lab: &Lab, cluster: &str, arguments: &str) -> Result<String> {
-    lab.kubectl(&Vec::from_iter(format!("exec {cluster}-nodes-0 -- ottla {arguments}").split(' ')))
+    let ottla = Ottla::new(lab.context)?.args(arguments).command_config(properties(lab, cluster)?);
+    Ok(ottla.input(input).run()?.stdout)
 }
 
 /// The committed records of a topic.
 pub fn records(lab: &Lab, cluster: &str, topic: &str) -> Result<Vec<Value>> {
-    parse(&as_admin(
-        lab,
+    parse(&lab.as_admin(
         cluster,
         &format!("consume {topic} --from-beginning --exit-at-end --read-committed -o=jsonl"),
     )?)

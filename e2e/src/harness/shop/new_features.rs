@@ -5,13 +5,13 @@ use std::fs;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
-use super::commands::{as_admin, records};
+use super::commands::records;
 use super::{CLUSTER, INVOICES, MAIN, STANDBY, Shop, Step, TICKS};
 use crate::harness::lab::resources::{apply, patch};
 use crate::harness::lab::{Lab, NAMESPACE, text};
-use crate::harness::mirror::eventually;
 use crate::harness::ottla::login::Login;
 use crate::harness::scenarios::secure::entry;
+use crate::harness::wait::eventually;
 
 pub const ENABLED: Step = ("the optional features are switched on, and work", enabled);
 
@@ -38,8 +38,8 @@ fn enabled(shop: &mut Shop) -> Result<()> {
     eventually("a dead letter", || check_dead_letters(lab))?;
 
     // Only an immutable point can be pinned.
-    as_admin(lab, MAIN, "backups create --pin upgraded")?;
-    as_admin(lab, MAIN, "acls add --deny shop --operation all --topic * --host 192.0.2.0/24")?;
+    lab.as_admin(MAIN, "backups create --pin upgraded")?;
+    lab.as_admin(MAIN, "acls add --deny shop --operation all --topic * --host 192.0.2.0/24")?;
     Ok(())
 }
 
@@ -91,14 +91,14 @@ fn add_service_account(lab: &Lab) -> Result<()> {
 }
 
 fn check_fsync(lab: &Lab) -> Result<()> {
-    let configs = as_admin(lab, MAIN, "configs describe broker 0 --all")?;
+    let configs = lab.as_admin(MAIN, "configs describe broker 0 --all")?;
     let line = configs.lines().find(|line| line.contains("ottla.durability"));
     ensure!(line.is_some_and(|line| line.contains("fsync")), "the broker has {line:?}");
     Ok(())
 }
 
 fn check_policy(lab: &Lab) -> Result<()> {
-    let created = as_admin(lab, MAIN, "topics create shop.wide --partitions=13");
+    let created = lab.as_admin(MAIN, "topics create shop.wide --partitions=13");
     let refusal = created.err().context("a topic with too many partitions was created")?.to_string();
     ensure!(refusal.contains("violates policy 'shop'"), "{refusal}");
     Ok(())

@@ -12,8 +12,8 @@ use crate::harness::cluster::exactly_once::kills::{self, Application, Instance, 
 use crate::harness::cluster::exactly_once::{self, Testbed};
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::same;
-use crate::harness::mirror::eventually;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::eventually;
 
 const GROUP: &str = "connect";
 /// The REST addresses of the workers, inside the cluster's own network namespace.

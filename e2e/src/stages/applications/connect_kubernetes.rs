@@ -15,9 +15,9 @@ use self::shop::{CLUSTER, CONNECT, CONNECTOR, Shop, WORKERS, replaced};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
 use crate::harness::lab::pages::{self, Example, Shell};
-use crate::harness::mirror::eventually;
 use crate::harness::scenarios::{self, runner, upgrades};
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::eventually;
 
 type Step = (&'static str, fn(&Shop) -> Result<()>);
 

@@ -3,7 +3,6 @@
 //! Apache Kafka runs beside the Kubernetes nodes, with SCRAM and ACLs. A source connector reads a file that only grows,
 //! so a lost offset shows as a repeated line.
 
-use std::process::Command;
 use std::time::Instant;
 
 use anyhow::{Result, ensure};
@@ -15,10 +14,10 @@ use crate::harness::host::port::Port;
 use crate::harness::kubernetes::Version;
 use crate::harness::lab::browser::Browser;
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, images, text};
-use crate::harness::mirror::eventually;
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
 use crate::harness::scenarios::{self, runner};
 use crate::harness::tally::Tally;
+use crate::harness::wait::{self, eventually};
 
 const LEGACY: &str = "kafkaexternalcluster/legacy";
 const CONNECT: &str = "kafkaconnect/files";
@@ -137,7 +136,7 @@ fn console_connector(lab: &Lab, kafka: &Broker) -> Result<()> {
 
     let connector = connector_request(&browser, "connector", None)?;
     ensure!(connector["details"]["config"]["topic"] == "files.lines", "{connector}");
-    process::wait_for_slowly("the console to show an offset", LIMIT, || {
+    wait::until_slowly("the console to show an offset", LIMIT, || {
         Ok((connector_request(&browser, "connector-offsets", None)?["count"] == 1).then_some(()))
     })?;
 
@@ -146,10 +145,10 @@ fn console_connector(lab: &Lab, kafka: &Broker) -> Result<()> {
     ensure!(refusal["kind"] == "denied", "a restart without Write: {refusal}");
 
     ottla(lab, kafka, "acls add --allow ottla --topic files.configs --operation Write")?;
-    process::wait_for_slowly("the restart to be accepted", LIMIT, || {
+    wait::until_slowly("the restart to be accepted", LIMIT, || {
         Ok((act("restart")? == json!({})).then_some(()))
     })?;
-    process::wait_for_slowly("the worker to restart the connector", LIMIT, || {
+    wait::until_slowly("the worker to restart the connector", LIMIT, || {
         let log = lab.kubectl(&["logs", "--selector", WORKERS, "--tail=-1"])?;
         Ok(log.contains("Completed plan to restart").then_some(()))
     })?;
@@ -295,7 +294,6 @@ fn patch(lab: &Lab, resource: &str, spec: &Value) -> Result<()> {
 
 /// Runs `ottla` against Apache Kafka.
 fn ottla(lab: &Lab, kafka: &Broker, arguments: &str) -> Result<String> {
-    let mut command = Command::new(lab.context.cli()?);
-    command.args(arguments.split(' ')).env("OTTLA_BOOTSTRAP", kafka.address().to_string());
-    Ok(process::run("ottla", &mut command, LIMIT)?.success(arguments)?.stdout)
+    let ottla = Ottla::new(lab.context)?.words(arguments);
+    Ok(ottla.bootstrap_variable(&kafka.address().to_string()).run()?.stdout)
 }

@@ -13,9 +13,11 @@ use serde_json::{Value, json};
 
 use crate::harness::cluster::exactly_once;
 use crate::harness::context::Context;
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::up::{Up, up};
 use crate::harness::process::{self, Output};
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -30,12 +32,12 @@ pub fn run(context: &Context) -> Result<Tally> {
 }
 
 /// A data directory, and a Kafka distribution made of links to jars.
-struct Lab<'a> {
+struct ConnectHome<'a> {
     context: &'a Context,
     dir: PathBuf,
 }
 
-impl<'a> Lab<'a> {
+impl<'a> ConnectHome<'a> {
     fn new(context: &'a Context) -> Result<Self> {
         let dir = context.scratch("connectors")?;
         fs::create_dir(dir.join("libs"))?;
@@ -61,12 +63,8 @@ impl<'a> Lab<'a> {
     }
 
     fn connectors(&self, up: &Up, arguments: &str, input: &str) -> Result<Output> {
-        let mut command = Command::new(self.context.cli()?);
-        command
-            .arg("connectors")
-            .args(arguments.split(' '))
-            .env("OTTLA_CONNECT_URL", up.text("/connects/0/url")?);
-        process::run_with_input(arguments, &mut command, process::input(input)?, LIMIT)
+        let ottla = Ottla::new(self.context)?.arg("connectors").words(arguments);
+        ottla.env("OTTLA_CONNECT_URL", up.text("/connects/0/url")?).input(input).output()
     }
 
     fn json(&self, up: &Up, arguments: &str) -> Result<Value> {
@@ -76,10 +74,8 @@ impl<'a> Lab<'a> {
     }
 
     fn wait_for_lines(&self, up: &Up, expected: &str) -> Result<()> {
-        process::wait_for_slowly(&format!("the topic to have {expected:?}"), LIMIT, || {
-            let read = up
-                .ottla(self.context, &["consume", "lines", "--from-beginning", "--exit-at-end"], "")?
-                .stdout;
+        wait::until_slowly(&format!("the topic to have {expected:?}"), LIMIT, || {
+            let read = up.ottla(&["consume", "lines", "--from-beginning", "--exit-at-end"], "")?.stdout;
             ensure!(expected.starts_with(&read), "the topic has {read:?}");
             Ok((read == expected).then_some(()))
         })
@@ -99,7 +95,7 @@ fn expect(output: &Output, code: i32, text: &str) -> Result<()> {
 /// Waits until the condition `Ready` of a connector has this reason, and returns its status.
 fn wait_for_reason(up: &Up, name: &str, reason: &str) -> Result<Value> {
     let mut status = Value::Null;
-    let waited = process::wait_for(&format!("{name} to be {reason}"), LIMIT, || {
+    let waited = wait::until(&format!("{name} to be {reason}"), LIMIT, || {
         let objects: Value = serde_json::from_slice(&fs::read(up.text("/connects/0/status")?)?)?;
         let mut connectors = objects["kafkaconnectors"].as_array().into_iter().flatten();
         status = connectors.find(|it| it["metadata"]["name"] == name).context("no such connector")?["status"]
@@ -118,26 +114,25 @@ fn says_what_is_needed(context: &Context) -> Result<()> {
 }
 
 fn example(context: &Context) -> Result<()> {
-    let lab = Lab::new(context)?;
-    let file = lab.dir.join("lines.txt");
+    let home = ConnectHome::new(context)?;
+    let file = home.dir.join("lines.txt");
     let manifest = fs::read_to_string(context.root().join("examples/connect.yaml"))?
         .replace("/tmp/lines.txt", &file.to_string_lossy());
     fs::write(&file, "one\ntwo\n")?;
-    let up = lab.start(&manifest)?;
+    let up = home.start(&manifest)?;
     ensure!(up.text("/connects/0/connectors/0/ready")? == "true", "{}", up.text("/connects")?);
-    lab.wait_for_lines(&up, "one\ntwo\n")?;
-    expect(&lab.connectors(&up, "list", "")?, 0, "1/1")?;
+    home.wait_for_lines(&up, "one\ntwo\n")?;
+    expect(&home.connectors(&up, "list", "")?, 0, "1/1")?;
 
-    let mut without_url = Command::new(context.cli()?);
-    without_url.args(["connectors", "list"]).current_dir(&lab.dir);
-    expect(&process::run("connectors list", &mut without_url, LIMIT)?, 0, "1/1")?;
+    let without_url = Ottla::new(context)?.words("connectors list").current_dir(&home.dir);
+    expect(&without_url.output()?, 0, "1/1")?;
 
-    expect(&lab.connectors(&up, "plugins", "")?, 0, "FileStreamSinkConnector")?;
-    expect(&lab.connectors(&up, "describe no/such", "")?, 1, "has no connector 'no/such'")?;
-    expect(&lab.connectors(&up, "restart lines --task 7", "")?, 1, "has no task 7")?;
-    expect(&lab.connectors(&up, "offsets lines --reset", "")?, 1, "to Stopped")?;
-    let mut offsets = process::wait_for_slowly("the offset to be stored", LIMIT, || {
-        Ok(Some(lab.json(&up, "offsets lines")?).filter(|it| it["items"][0]["offset"]["position"] == 8))
+    expect(&home.connectors(&up, "plugins", "")?, 0, "FileStreamSinkConnector")?;
+    expect(&home.connectors(&up, "describe no/such", "")?, 1, "has no connector 'no/such'")?;
+    expect(&home.connectors(&up, "restart lines --task 7", "")?, 1, "has no task 7")?;
+    expect(&home.connectors(&up, "offsets lines --reset", "")?, 1, "to Stopped")?;
+    let mut offsets = wait::until_slowly("the offset to be stored", LIMIT, || {
+        Ok(Some(home.json(&up, "offsets lines")?).filter(|it| it["items"][0]["offset"]["position"] == 8))
     })?;
     up.child("/connects/0")?.signal(Signal::KILL)?;
     ensure!(
@@ -146,20 +141,20 @@ fn example(context: &Context) -> Result<()> {
     );
     fs::write(&file, "one\ntwo\nthree\n")?;
     wait_for_reason(&up, "lines", "Ready")?;
-    lab.wait_for_lines(&up, "one\ntwo\nthree\n")?;
+    home.wait_for_lines(&up, "one\ntwo\nthree\n")?;
     up.stop(Signal::INT)?;
 
-    let up = lab.start(&manifest.replace("state: Running", "state: Stopped"))?;
+    let up = home.start(&manifest.replace("state: Running", "state: Stopped"))?;
     wait_for_reason(&up, "lines", "Stopped")?;
-    ensure!(lab.json(&up, "offsets lines --reset")?["items"] == json!([]), "offsets are left after a reset");
+    ensure!(home.json(&up, "offsets lines --reset")?["items"] == json!([]), "offsets are left after a reset");
     offsets["items"][0]["offset"]["position"] = 4.into();
-    expect(&lab.connectors(&up, "offsets lines --set -", &offsets.to_string())?, 0, r#"{"position":4}"#)?;
+    expect(&home.connectors(&up, "offsets lines --set -", &offsets.to_string())?, 0, r#"{"position":4}"#)?;
     up.stop(Signal::TERM)?;
 
-    let up = lab.start(&manifest)?;
-    lab.wait_for_lines(&up, "one\ntwo\nthree\ntwo\nthree\n")?;
+    let up = home.start(&manifest)?;
+    home.wait_for_lines(&up, "one\ntwo\nthree\ntwo\nthree\n")?;
     ensure!(!fs::read_to_string(up.log())?.contains("replaced"), "an unchanged config was replaced");
     let worker = Path::new("/proc").join(up.text("/connects/0/pid")?);
     up.stop(Signal::KILL)?;
-    process::wait_for("the worker to exit with ottla up", LIMIT, || Ok((!worker.exists()).then_some(())))
+    wait::until("the worker to exit with ottla up", LIMIT, || Ok((!worker.exists()).then_some(())))
 }

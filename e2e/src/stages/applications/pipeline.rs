@@ -13,9 +13,9 @@ use serde_json::Value;
 use crate::harness::broker::kafka::Kafka;
 use crate::harness::clients::pipeline::{self, LIMIT, Part, count_edits, curl, records};
 use crate::harness::context::Context;
-use crate::harness::mirror::eventually;
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::{self, eventually};
 
 pub fn run(context: &Context) -> Result<Tally> {
     context.broker()?;
@@ -27,7 +27,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     script.env_remove("SOURCE_URL").env_remove("OPENSEARCH_URL").arg("--free-ports");
 
     let mut script = Part::start(context, "run.sh", script)?;
-    let summary = process::wait_for_slowly("run.sh to print its summary", LIMIT * 5, || {
+    let summary = wait::until_slowly("run.sh to print its summary", LIMIT * 5, || {
         ensure!(script.process.status()?.is_none(), "run.sh exited: {}", script.log());
         Ok(Some(script.log()).filter(|log| log.contains("  logs  ")))
     })?;
@@ -67,10 +67,7 @@ fn has_results(counts: &str, documents: &str) -> Result<()> {
 /// The events keep coming, so the query must reach the counts of those that were there when it started.
 fn flink(context: &Context, dir: &Path, bootstrap: &str) -> Result<()> {
     let ottla = |arguments: &[&str]| -> Result<String> {
-        let mut ottla = Command::new(context.cli()?);
-        Ok(process::run("ottla", ottla.args(arguments).args(["-b", bootstrap]), LIMIT)?
-            .success("ottla")?
-            .stdout)
+        Ok(Ottla::new(context)?.args(arguments).bootstrap_server(bootstrap).limit(LIMIT).run()?.stdout)
     };
 
     let consume =

@@ -11,11 +11,11 @@ use crate::harness::clients::pipeline;
 use crate::harness::cluster::exactly_once;
 use crate::harness::context::Context;
 use crate::harness::lab::{Lab, text};
-use crate::harness::mirror::eventually;
 use crate::harness::scenarios::runner::{self, INSTALL, Scenario, scenario};
 use crate::harness::scenarios::secure::entry;
 use crate::harness::tally::Tally;
 use crate::harness::toolchains::require;
+use crate::harness::wait::eventually;
 
 const SCENARIOS: &[Scenario] = &[
     INSTALL,

@@ -19,7 +19,7 @@ use crate::harness::context::Context;
 use crate::harness::ottla::scripts::{Scripts, link_names};
 use crate::harness::process::{self, Process};
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::yaml;
+use crate::harness::{wait, yaml};
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -193,7 +193,7 @@ fn outlasts_a_restart(context: &Context, scripts: &Scripts) -> Result<()> {
     let all_print = |text: &str| {
         let has_printed =
             |consumer: &Process| std::fs::read_to_string(consumer.log()).is_ok_and(|log| log.contains(text));
-        process::wait_for(text, LIMIT, || Ok(consumers.iter().all(has_printed).then_some(())))
+        wait::until(text, LIMIT, || Ok(consumers.iter().all(has_printed).then_some(())))
     };
     produce("first record\n")?;
     all_print("first record")?;
@@ -245,7 +245,7 @@ fn starts_a_broker(context: &Context, scripts: &Scripts) -> Result<()> {
     process::run("kafka-storage", &mut format, LIMIT)?.success("kafka-storage")?;
 
     let mut node = Process::spawn("kafka-server-start", &mut start, &volume.file("start.log"))?;
-    process::wait_for("the broker", LIMIT, || Ok(broker::ready(volume.address()).then_some(())))?;
+    wait::until("the broker", LIMIT, || Ok(broker::ready(volume.address()).then_some(())))?;
     let mut configs = Command::new(scripts.dir().join("kafka-configs"));
     configs.args([
         "--describe",

@@ -17,8 +17,8 @@ use crate::harness::broker::kafka::Kafka;
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::clients::batch;
 use crate::harness::context::Context;
-use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait;
 use transactions::OpenTransactions;
 
 const TOPIC: &str = "orders";
@@ -86,7 +86,7 @@ fn move_logs(context: &Context, ours: Kind) -> Result<()> {
                 kafka.tool(TOOL, &arguments)?.success(verb)
             };
             tool("--execute")?;
-            process::wait_for_slowly("the logs to move", Duration::from_secs(60), || {
+            wait::until_slowly("the logs to move", Duration::from_secs(60), || {
                 let done = tool("--verify")?.stdout.matches("completed successfully").count();
                 Ok((done == PARTITIONS as usize).then_some(()))
             })?;

@@ -20,7 +20,7 @@ use crate::harness::compat::kafka_tools::{Jvm, Printed, with_bootstrap};
 use crate::harness::context::Context;
 use crate::harness::ottla::scripts::{SCRIPTS, Scripts};
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::{process, yaml};
+use crate::harness::{process, wait, yaml};
 
 /// The deadline for a cluster to settle.
 const LIMIT: Duration = Duration::from_secs(180);
@@ -175,7 +175,7 @@ impl Side {
         let running = self.cluster.members.iter().filter(is_running);
         let running: BTreeSet<NodeId> = running.map(|member| NodeId(member.host.number.into())).collect();
         let check_running = running.len() == self.cluster.members.len();
-        process::wait_for_slowly("the cluster to settle", LIMIT, || {
+        wait::until_slowly("the cluster to settle", LIMIT, || {
             let running = running.clone();
             let is_settled = self.cluster.with_client(move |client| async move {
                 let reassignments = client.list_partition_reassignments().await?;

@@ -21,7 +21,6 @@ use self::readings::Readings;
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
 use crate::harness::lab::resources::{apply, patch};
-use crate::harness::mirror::eventually;
 use crate::harness::programs::Build;
 use crate::harness::scenarios::{self, links, runner};
 use crate::harness::shop::applications::Application;
@@ -29,6 +28,7 @@ use crate::harness::shop::{
     self, INVOICES, LINK, MAIN, ORDERS, STANDBY, Shop, Step, accounting, new_features,
 };
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::eventually;
 
 const MINUTE: Duration = Duration::from_secs(60);
 

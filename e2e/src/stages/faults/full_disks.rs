@@ -18,7 +18,7 @@ use crate::harness::compat::kafka_python;
 use crate::harness::context::Context;
 use crate::harness::process::{self, Process};
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::timing;
+use crate::harness::{timing, wait};
 
 const DISK_BYTES: u64 = 64 << 20;
 const HTTP_PORT: u16 = 9404;
@@ -29,65 +29,65 @@ const HOG: &str = "hog";
 const LIMIT: Duration = Duration::from_secs(180);
 const TARGET: Duration = Duration::from_secs(10);
 
-type Step = fn(&mut Lab<'_>) -> Result<()>;
+type Step = fn(&mut LoadedCluster<'_>) -> Result<()>;
 
 /// Each step continues from the state that the previous one left.
 const STEPS: &[(&str, Step)] = &[
-    ("a full broker hands over its leaderships and leaves the ISR", |lab| {
-        lab.fill_with(&[&[1]])?;
-        lab.wait_until_full(&[1])?;
-        lab.wait_until_outside(1)?;
-        lab.wait_for_progress()
+    ("a full broker hands over its leaderships and leaves the ISR", |loaded| {
+        loaded.fill_with(&[&[1]])?;
+        loaded.wait_until_full(&[1])?;
+        loaded.wait_until_outside(1)?;
+        loaded.wait_for_progress()
     }),
-    ("a preferred election does not hand them back", |lab| {
-        lab.cluster.with_client(|client| async move {
+    ("a preferred election does not hand them back", |loaded| {
+        loaded.cluster.with_client(|client| async move {
             for (partition, elected) in client.elect_leaders(ElectionType::Preferred, None).await? {
                 ensure!(partition.partition.0 % 3 != 0 || elected.is_err(), "{partition} went to node 1");
             }
             Ok(())
         })?;
-        ensure!(!lab.cluster.leaders(TOPIC)?.contains(&1), "node 1 leads again");
+        ensure!(!loaded.cluster.leaders(TOPIC)?.contains(&1), "node 1 leads again");
         Ok(())
     }),
-    ("the full broker restarts", |lab| {
-        lab.restart(&[1])?;
-        lab.wait_until_full(&[1])
+    ("the full broker restarts", |loaded| {
+        loaded.restart(&[1])?;
+        loaded.wait_until_full(&[1])
     }),
-    ("deleting the topic frees it", |lab| {
-        lab.delete_hog()?;
-        lab.wait_for_recovery("a deleted topic frees a full disk")
+    ("deleting the topic frees it", |loaded| {
+        loaded.delete_hog()?;
+        loaded.wait_for_recovery("a deleted topic frees a full disk")
     }),
-    ("all brokers are full, and restart", |lab| {
-        lab.fill_with(&[&[1, 2, 3], &[2, 3, 1], &[3, 1, 2]])?;
-        lab.wait_until_full(&[1, 2, 3])?;
-        lab.restart(&[1, 2, 3])?;
-        lab.wait_until_full(&[1, 2, 3])
+    ("all brokers are full, and restart", |loaded| {
+        loaded.fill_with(&[&[1, 2, 3], &[2, 3, 1], &[3, 1, 2]])?;
+        loaded.wait_until_full(&[1, 2, 3])?;
+        loaded.restart(&[1, 2, 3])?;
+        loaded.wait_until_full(&[1, 2, 3])
     }),
-    ("a lower retention frees them", |lab| {
-        lab.cluster.with_client(|client| async move {
+    ("a lower retention frees them", |loaded| {
+        loaded.cluster.with_client(|client| async move {
             let name = "retention.ms".to_owned();
             let value = Some("1000".to_owned());
             let changes = vec![AlterConfig { name, op: AlterConfigOp::Set, value }];
             let configs = [(ConfigResource::topic(HOG), changes)].into();
             Ok(client.incremental_alter_configs(&configs, false).await.remove(0).1?)
         })?;
-        lab.wait_for_recovery("a lower retention frees three full disks")?;
-        lab.delete_hog()
+        loaded.wait_for_recovery("a lower retention frees three full disks")?;
+        loaded.delete_hog()
     }),
-    ("a broker whose disk another program fills hands over, restarts and recovers", |lab| {
-        lab.cluster.member(2).host.fill_disk()?;
-        lab.wait_until_full(&[2])?;
-        lab.wait_until_outside(2)?;
-        lab.restart(&[2])?;
-        lab.wait_until_full(&[2])?;
-        lab.wait_for_progress()?;
-        lab.cluster.member(2).host.clear_disk()?;
-        lab.wait_for_recovery("a broker notices free space")
+    ("a broker whose disk another program fills hands over, restarts and recovers", |loaded| {
+        loaded.cluster.member(2).host.fill_disk()?;
+        loaded.wait_until_full(&[2])?;
+        loaded.wait_until_outside(2)?;
+        loaded.restart(&[2])?;
+        loaded.wait_until_full(&[2])?;
+        loaded.wait_for_progress()?;
+        loaded.cluster.member(2).host.clear_disk()?;
+        loaded.wait_for_recovery("a broker notices free space")
     }),
-    ("the idempotent producer has written each record once, in one epoch", |lab| {
-        std::fs::write(lab.dir.join("stop"), "")?;
-        let status = lab.writer.wait(2 * LIMIT)?;
-        let output = process::tail(&std::fs::read_to_string(lab.writer.log())?, 20);
+    ("the idempotent producer has written each record once, in one epoch", |loaded| {
+        std::fs::write(loaded.dir.join("stop"), "")?;
+        let status = loaded.writer.wait(2 * LIMIT)?;
+        let output = process::tail(&std::fs::read_to_string(loaded.writer.log())?, 20);
         ensure!(status.success(), "{output}");
         println!("  {output}");
         Ok(())
@@ -106,13 +106,13 @@ pub fn run(context: &Context) -> Result<Tally> {
     let dir = context.scratch("writer")?;
     let mut command = client_script(context, &cluster)?;
     let writer = Process::spawn("writer", command.args(["write", TOPIC]).arg(&dir), &dir.join("log"))?;
-    let mut lab = Lab { context, cluster, writer, dir };
-    lab.wait_for_progress()?;
+    let mut loaded = LoadedCluster { context, cluster, writer, dir };
+    loaded.wait_for_progress()?;
 
     let mut checks = Checks::new();
     for (what, step) in STEPS {
-        if !checks.check(what, step(&mut lab)) {
-            for member in &lab.cluster.members {
+        if !checks.check(what, step(&mut loaded)) {
+            for member in &loaded.cluster.members {
                 println!("  log of node {}:\n{}", member.host.number, process::tail(&member.log()?, 30));
             }
             break;
@@ -121,7 +121,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     Ok(checks.tally())
 }
 
-struct Lab<'a> {
+/// A cluster with an idempotent producer that keeps writing to it.
+struct LoadedCluster<'a> {
     context: &'a Context,
     cluster: Cluster,
     writer: Process,
@@ -145,7 +146,7 @@ fn create(cluster: &Cluster, name: &str, assignments: &[&[i32]]) -> Result<()> {
     })
 }
 
-impl Lab<'_> {
+impl LoadedCluster<'_> {
     fn fill_with(&self, assignments: &[&[i32]]) -> Result<()> {
         create(&self.cluster, HOG, assignments)?;
         let mut command = client_script(self.context, &self.cluster)?;
@@ -167,7 +168,7 @@ impl Lab<'_> {
 
     /// Waits until the metrics of all nodes say that exactly these are full. A starting node has no such metric.
     fn wait_until_full(&mut self, numbers: &[u8]) -> Result<()> {
-        process::wait_for_slowly(&format!("exactly the nodes {numbers:?} to be full"), LIMIT, || {
+        wait::until_slowly(&format!("exactly the nodes {numbers:?} to be full"), LIMIT, || {
             self.cluster.members.iter_mut().try_for_each(Member::alive)?;
             let is_as_expected = |member: &Member| {
                 let address = (member.host.address(), HTTP_PORT).into();
@@ -182,7 +183,7 @@ impl Lab<'_> {
     /// Waits until a running node has left the ISR of all partitions of [`TOPIC`].
     fn wait_until_outside(&self, node: i32) -> Result<()> {
         let started = Instant::now();
-        process::wait_for_slowly(&format!("node {node} to leave the ISRs"), LIMIT, || {
+        wait::until_slowly(&format!("node {node} to leave the ISRs"), LIMIT, || {
             self.cluster.with_client(|client| async move {
                 let topic = client.topic(TOPIC).await?;
                 Ok(topic.partitions.iter().all(|one| !one.isr.contains(&NodeId(node))).then_some(()))
@@ -203,7 +204,7 @@ impl Lab<'_> {
     /// Waits until the writer has sent more records, and all partitions acknowledge them.
     fn wait_for_progress(&mut self) -> Result<()> {
         let mut sent_before = None;
-        process::wait_for("the producer's records to be acknowledged", LIMIT, || {
+        wait::until("the producer's records to be acknowledged", LIMIT, || {
             let log = || std::fs::read_to_string(self.dir.join("log")).unwrap_or_default();
             ensure!(self.writer.status()?.is_none(), "the producer has exited: {}", log());
             let Ok(text) = std::fs::read_to_string(self.dir.join("acknowledged")) else { return Ok(None) };

@@ -15,7 +15,7 @@ use crate::harness::clients::batch;
 use crate::harness::clients::probe::{self, ApiRange, Probe};
 use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::{process, timing};
+use crate::harness::{timing, wait};
 
 const FRAMES: usize = 15_000;
 const CONNECTIONS: usize = 500;
@@ -345,7 +345,7 @@ fn stop_reading(broker: &Broker) -> Result<()> {
 
     let local = stream.local_addr()?.port();
     let remote = broker.address().port();
-    process::wait_for("the connection to be closed", Duration::from_secs(120), || {
+    wait::until("the connection to be closed", Duration::from_secs(120), || {
         Ok((!established(local, remote)?).then_some(()))
     })
 }

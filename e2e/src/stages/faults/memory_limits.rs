@@ -15,6 +15,7 @@ use crate::harness::host::memory_cgroup::MemoryCgroup;
 use crate::harness::host::usage;
 use crate::harness::process::{self, Process};
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait;
 use loads::Load;
 
 const LIMITS_MIB: [u64; 3] = [64, 128, 1024];
@@ -38,7 +39,7 @@ fn under_limit(context: &Context, limit_mib: u64, checks: &mut Checks) -> Result
     let start = |name: &str| -> Result<Process> {
         let mut command = cgroup.wrap(&volume.command(context, Kind::Ottla)?);
         let mut broker = Process::spawn("broker", &mut command, &volume.file(name))?;
-        process::wait_for("the broker to become ready", DEADLINE, || {
+        wait::until("the broker to become ready", DEADLINE, || {
             ensure!(broker.status()?.is_none(), "the broker exited:\n{}", log_of(&broker));
             Ok(broker::ready(volume.address()).then_some(()))
         })?;
@@ -80,7 +81,7 @@ fn under_limit(context: &Context, limit_mib: u64, checks: &mut Checks) -> Result
 /// The log, the metric and DescribeConfigs show the limit and what follows from it.
 fn reported(context: &Context, volume: &Volume, broker: &Process, limit_bytes: u64) -> Result<()> {
     let metric = format!("\nottla_memory_limit_bytes {limit_bytes}\n");
-    process::wait_for("the limit in the log and the metrics", DEADLINE, || {
+    wait::until("the limit in the log and the metrics", DEADLINE, || {
         let is_logged = log_of(broker).contains(&format!("\"limit_bytes\":{limit_bytes},"));
         Ok((is_logged && http::get(volume.http_address(), "/metrics")?.contains(&metric)).then_some(()))
     })?;

@@ -13,10 +13,11 @@ use crate::harness::broker::{CLUSTER_ID, Kind};
 use crate::harness::cluster::wan::brokers::Brokers;
 use crate::harness::cluster::wan::{Line, Site, Wan};
 use crate::harness::context::Context;
+use crate::harness::mirror::TARGET_CLUSTER_ID;
 use crate::harness::mirror::worker::{Worker, mirror_maker2, offset_preserving};
-use crate::harness::mirror::{LIMIT, TARGET_CLUSTER_ID, eventually};
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::eventually;
 
 const TOPIC: &str = "orders";
 const PARTITION_COUNT: usize = 3;
@@ -147,9 +148,7 @@ impl Applications<'_> {
 
     /// Runs `ottla`, and returns its output.
     fn ottla(&self, bootstrap: &str, arguments: &str, input: &str) -> Result<String> {
-        let mut command = self.site.network.command(self.context.cli()?);
-        command.args(arguments.split(' ')).args(["-b", bootstrap]);
-        let output = process::run_with_input("ottla", &mut command, process::input(input)?, LIMIT)?;
-        Ok(output.success(&format!("ottla {arguments}"))?.stdout)
+        let ottla = Ottla::from_command(self.site.network.command(self.context.cli()?));
+        Ok(ottla.words(arguments).bootstrap_server(bootstrap).input(input).run()?.stdout)
     }
 }

@@ -8,7 +8,6 @@ mod forwarder;
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
@@ -20,9 +19,10 @@ use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::mirror::clients::Clients;
 use crate::harness::mirror::worker::{Worker, offset_preserving};
-use crate::harness::mirror::{LIMIT, TARGET_CLUSTER_ID, eventually, start_broker};
-use crate::harness::process;
+use crate::harness::mirror::{TARGET_CLUSTER_ID, start_broker};
+use crate::harness::ottla::Ottla;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::eventually;
 
 const PAGE: &str = "docs/migrate/keep-clients.md";
 const ORDERS: &str = "orders";
@@ -229,10 +229,8 @@ fn has_lost_nothing(context: &Context, application: &Application, target: &Broke
         return Ok(());
     }
 
-    let mut consume = Command::new(context.cli()?);
-    consume.args(["consume", application.library, "--from-beginning", "--exit-at-end"]);
-    consume.env("OTTLA_BOOTSTRAP", target.bootstrap());
-    let output = process::run("ottla", &mut consume, LIMIT)?.success("ottla consume")?;
+    let consume = ["consume", application.library, "--from-beginning", "--exit-at-end"];
+    let output = Ottla::new(context)?.args(consume).bootstrap_variable(&target.bootstrap()).run()?;
     let stored: BTreeSet<i64> = output.stdout.lines().map(str::parse).collect::<Result<_, _>>()?;
 
     let missing: Vec<&i64> = records.iter().filter(|value| !stored.contains(value)).collect();

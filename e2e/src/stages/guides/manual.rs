@@ -14,12 +14,12 @@ use crate::harness::context::Context;
 use crate::harness::lab::bucket::start_minio;
 use crate::harness::lab::prometheus_operator::install_prometheus_crds;
 use crate::harness::lab::{Lab, images};
-use crate::harness::mirror::eventually;
 use crate::harness::packaging::image::REPOSITORY;
 use crate::harness::scenarios::runner::{self, Scenario, scenario};
 use crate::harness::scenarios::upgrades;
 use crate::harness::servers::minio::{ACCESS_KEY, BUCKET, Minio, SECRET_KEY};
 use crate::harness::tally::Tally;
+use crate::harness::wait::eventually;
 
 const SCENARIOS: &[Scenario] = &[
     scenario("install", install),

@@ -6,11 +6,12 @@ use serde_json::{Value, json};
 use crate::harness::context::Context;
 use crate::harness::lab::browser::Browser;
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, text};
-use crate::harness::ottla::console;
-use crate::harness::process::{self, Process};
+use crate::harness::ottla::{Ottla, console};
+use crate::harness::process::Process;
 use crate::harness::scenarios::runner::{self, INSTALL, Scenario, scenario};
 use crate::harness::tally::Tally;
 use crate::harness::toolchains::require;
+use crate::harness::wait;
 
 const CLUSTER: &str = "kafkacluster/main";
 
@@ -142,10 +143,10 @@ fn stalled_resource(lab: &Lab) -> Result<()> {
     };
     let browser = Browser::at_pod(lab)?;
     browser.log_in("admin")?;
-    process::wait_for_slowly("both lists to have the same problem", LIMIT, || {
-        let mut status = console::ottla_with_kubectl(lab.context, lab.kubernetes)?;
-        status.args(["status", "main", "--namespace", NAMESPACE, "--output=json"]);
-        let status: Value = serde_json::from_str(&process::run("ottla status", &mut status, LIMIT)?.stdout)?;
+    wait::until_slowly("both lists to have the same problem", LIMIT, || {
+        let ottla = Ottla::with_kubectl(lab.context, lab.kubernetes)?;
+        let status = ottla.args(["status", "main", "--namespace", NAMESPACE, "--output=json"]).output()?;
+        let status: Value = serde_json::from_str(&status.stdout)?;
 
         let shown = find(&browser.call("main", "overview", None)?);
         Ok((shown.is_some() && shown == find(&status["items"][0])).then_some(()))
@@ -167,7 +168,7 @@ fn rolling_restart(lab: &Lab) -> Result<()> {
     lab.kubectl(&["patch", CLUSTER, "--type=json", "--patch", &patch.to_string()])?;
 
     let wait_for = |what: &str, holds: fn(&[&str]) -> bool| {
-        process::wait_for_slowly(what, LIMIT * 2, || {
+        wait::until_slowly(what, LIMIT * 2, || {
             let changes = browser.call("main", "changes", None)?;
             let states: Vec<&str> =
                 changes["nodes"].as_array().into_iter().flatten().map(|it| text(it, "/state")).collect();
@@ -211,11 +212,11 @@ fn through_kubectl(lab: &Lab) -> Result<()> {
         ])
     };
     set_state("Stopped")?;
-    process::wait_for_slowly("the operator's view to be shown without brokers", LIMIT * 2, || {
+    wait::until_slowly("the operator's view to be shown without brokers", LIMIT * 2, || {
         Ok(browser.expect("changes", None, "/operator/health", "Stopped").ok())
     })?;
     set_state("Running")?;
-    process::wait_for_slowly("the record to be read from the new pods", LIMIT * 2, || {
+    wait::until_slowly("the record to be read from the new pods", LIMIT * 2, || {
         Ok(browser.expect("records?topic=orders", Some(json!({})), "/records/0/value/text", "hello").ok())
     })
 }

@@ -1,17 +1,18 @@
 //! The stage `diagnostics-kubernetes`: `ottla report` with marked passwords, and the event of a deleted topic.
 
 use std::path::Path;
-use std::process::Command;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use serde_json::{Value, json};
 
 use crate::harness::context::Context;
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, status};
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::report::{MARK, Report};
-use crate::harness::process::{self, Process};
+use crate::harness::process::Process;
 use crate::harness::scenarios::runner::{self, INSTALL, Scenario, scenario};
 use crate::harness::tally::Tally;
+use crate::harness::wait;
 
 const SCENARIOS: &[Scenario] = &[
     INSTALL,
@@ -101,7 +102,7 @@ fn complete(lab: &Lab) -> Result<()> {
     lab.produce("open", "orders", &[format!("{MARK}-record")])?;
 
     lab.kill(&lab.get("pod/secure-nodes-0")?, "broker")?;
-    process::wait_for_slowly("the broker to restart", LIMIT, || {
+    wait::until_slowly("the broker to restart", LIMIT, || {
         let pod = lab.get("pod/secure-nodes-0")?;
         let broker = status(&pod, "broker")?;
         Ok((broker["restartCount"] != 0 && broker["ready"] == true).then_some(()))
@@ -141,7 +142,7 @@ fn restricted(lab: &Lab) -> Result<()> {
         "--resource=kafkaclusters.ottla.dev,kafkatopics.ottla.dev",
     ])?;
     lab.kubectl(&["create", "rolebinding", "viewer", "--role=viewer", "--user=viewer"])?;
-    process::wait_for_slowly("the role to apply", LIMIT, || {
+    wait::until_slowly("the role to apply", LIMIT, || {
         Ok(lab.kubectl(&["get", "kafkatopics.ottla.dev", "--as=viewer"]).ok())
     })?;
 
@@ -160,25 +161,21 @@ fn restricted(lab: &Lab) -> Result<()> {
 
 fn deletion(lab: &Lab) -> Result<()> {
     let log = lab.context.scratch("consumer")?.join("log");
-    let mut consume = Command::new(lab.context.cli()?);
-    consume.args(["consume", "orders", "--from-beginning", "-b", &lab.bootstrap("open")?]);
+    let consume = Ottla::new(lab.context)?.words("consume orders --from-beginning");
+    let mut consume = consume.bootstrap_server(&lab.bootstrap("open")?).into_command();
     let _consumer = Process::spawn("consumer", &mut consume, &log)?;
-    process::wait_for("the record", LIMIT, || {
-        Ok(std::fs::read_to_string(&log)?.contains(MARK).then_some(()))
-    })?;
+    wait::until("the record", LIMIT, || Ok(std::fs::read_to_string(&log)?.contains(MARK).then_some(())))?;
 
     lab.kubectl(&["delete", "kafkatopics.ottla.dev/orders"])?;
 
-    process::wait_for_slowly("an event that names the consumer", LIMIT, || {
+    wait::until_slowly("an event that names the consumer", LIMIT, || {
         let events = lab.kubectl(&["get", "events", "--field-selector=reason=TopicDeleted,type=Warning"])?;
         Ok(events.contains("client id ottla-cli, read").then_some(()))
     })
 }
 
 fn report(lab: &Lab, kubeconfig: &Path) -> Result<Report> {
-    let kubectl = lab.kubernetes.kubectl_path();
-    let mut command = Command::new(lab.context.cli()?);
-    command.args(["report", "--namespace", NAMESPACE, "--request-timeout=60s"]);
-    command.env("KUBECONFIG", kubeconfig).env("PATH", kubectl.parent().context("kubectl has no directory")?);
-    Report::collect(lab.context, &mut command)
+    let ottla = Ottla::with_kubectl(lab.context, lab.kubernetes)?.env("KUBECONFIG", kubeconfig);
+    let report = ottla.args(["report", "--namespace", NAMESPACE, "--request-timeout=60s"]);
+    Report::collect(lab.context, &mut report.into_command())
 }

@@ -5,8 +5,8 @@
 
 mod cluster;
 mod export;
+mod external_cluster;
 mod kafka;
-mod lab;
 mod moves;
 mod others;
 mod tools;
@@ -17,13 +17,13 @@ use anyhow::Result;
 
 use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
+use external_cluster::ExternalCluster;
 use kafka::Version;
-use lab::Lab;
 
 /// The last scenario changes these CRDs, which ends their watches with a warning.
 const CHANGED_CRDS: [&str; 2] = ["kafkaexternalclusters", "kafkagroups"];
 
-type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
+type Scenario = (&'static str, fn(&mut ExternalCluster<'_>) -> Result<()>);
 
 const QUICK: &[Scenario] = &[
     // First, because it adopts all that the Kafka has.
@@ -69,11 +69,12 @@ pub fn run(context: &Context) -> Result<Tally> {
 
     let mut checks = Checks::new();
     for version in versions {
-        let mut lab = Lab::start(context, version)?;
+        let mut external = ExternalCluster::start(context, version)?;
         for (name, scenario) in &scenarios {
-            checks.check(format_args!("{version}: {name}"), scenario(&mut lab));
+            checks.check(format_args!("{version}: {name}"), scenario(&mut external));
         }
-        checks.check(format_args!("{version}: the operator's log"), lab.fixture.check_log(&CHANGED_CRDS));
+        checks
+            .check(format_args!("{version}: the operator's log"), external.fixture.check_log(&CHANGED_CRDS));
     }
     Ok(checks.tally())
 }

@@ -9,8 +9,8 @@ use serde_json::{Value, json};
 
 use crate::harness::context::Context;
 use crate::harness::kubernetes::operator_fixture::{CLUSTER, Fixture, NAMESPACE, Setup, condition};
-use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
 const TENANT: &str = "shop";
@@ -35,7 +35,7 @@ pub fn run(context: &Context) -> Result<Tally> {
 
 fn create_cluster(fixture: &Fixture) -> Result<()> {
     fixture.preset_cluster_id()?;
-    kubectl(fixture, &["create", "namespace", TENANT])?;
+    fixture.kubernetes().kubectl_in(TENANT, &["create", "namespace", TENANT])?;
     apply_cluster(fixture, 1)?;
     fixture.start_pod()?;
     fixture.wait_cluster("Ready").map(drop)
@@ -79,27 +79,23 @@ fn ownership(fixture: &Fixture) -> Result<()> {
     apply_group(fixture, "second", json!({RESET_KEY: "earliest"}))?;
     expect(fixture, "okg/second", "Stalled", "GroupConfigsTaken")?;
 
-    kubectl(fixture, &["delete", "okg/first"])?;
+    fixture.kubernetes().kubectl_in(TENANT, &["delete", "okg/first"])?;
     expect(fixture, "okg/second", "Stalled", "GroupHasConfigs")?;
     check_live(fixture, &json!({QUEUE_KEY: QUEUE}))?;
 
-    kubectl(fixture, &["annotate", "okg/second", "ottla.dev/adopt=true"])?;
+    fixture.kubernetes().kubectl_in(TENANT, &["annotate", "okg/second", "ottla.dev/adopt=true"])?;
     expect(fixture, "okg/second", "Ready", GROUP)?;
     check_live(fixture, &json!({RESET_KEY: "earliest"}))
 }
 
 fn without_crd(fixture: &mut Fixture) -> Result<()> {
-    kubectl(fixture, &["delete", "crd", "kafkagroups.ottla.dev"])?;
+    fixture.kubernetes().kubectl_in(TENANT, &["delete", "crd", "kafkagroups.ottla.dev"])?;
     fixture.stop_operator()?;
     fixture.start_operator()?;
 
     apply(fixture, "KafkaTopic", "shop-jobs", json!({"partitions": 1}))?;
     expect(fixture, "okt/shop-jobs", "Ready", "")?;
     check_live(fixture, &json!({RESET_KEY: "earliest"}))
-}
-
-fn kubectl(fixture: &Fixture, arguments: &[&str]) -> Result<()> {
-    fixture.kubernetes().kubectl(&[&["-n", TENANT], arguments].concat())?.success("kubectl").map(drop)
 }
 
 fn apply_cluster(fixture: &Fixture, share_version: i16) -> Result<()> {
@@ -124,7 +120,7 @@ fn apply(fixture: &Fixture, kind: &str, name: &str, mut spec: Value) -> Result<(
 /// Waits until the condition `kind` is true, with `text` as its reason or in its message.
 fn expect(fixture: &Fixture, resource: &str, kind: &str, text: &str) -> Result<()> {
     let mut object = Value::Null;
-    let waited = process::wait_for_slowly(&format!("{resource} to be {kind} with '{text}'"), LIMIT, || {
+    let waited = wait::until_slowly(&format!("{resource} to be {kind} with '{text}'"), LIMIT, || {
         object = fixture.kubernetes().get(&["-n", TENANT, resource])?.unwrap_or_default();
         Ok(condition(&object, kind).filter(|(reason, message)| reason == text || message.contains(text)))
     });

@@ -18,9 +18,9 @@ use crate::harness::kubernetes::instance::{Instance, Registry};
 use crate::harness::kubernetes::removal::{check_gone, down, traces_of};
 use crate::harness::kubernetes::{self, Kubernetes, Options, image};
 use crate::harness::packaging::oci::Image;
-use crate::harness::process::{self, Process};
+use crate::harness::process::Process;
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::timing;
+use crate::harness::{timing, wait};
 
 /// The deadline of every wait, generous for slow machines.
 const LIMIT: Duration = Duration::from_secs(180);
@@ -283,11 +283,11 @@ impl Check<'_> {
     }
 
     fn wait(&self, what: &str, object: &[&str], matches: impl Fn(&Value) -> bool) -> Result<()> {
-        self.wait_with(what, || Ok(self.0.get(object)?.is_some_and(|object| matches(&object))))
+        self.0.wait_for_object(what, LIMIT, object, matches).map(drop)
     }
 
     fn wait_with(&self, what: &str, mut matches: impl FnMut() -> Result<bool>) -> Result<()> {
-        process::wait_for_slowly(what, LIMIT, || Ok(matches()?.then_some(())))
+        wait::until_slowly(what, LIMIT, || Ok(matches()?.then_some(())))
     }
 
     /// Waits until one of the servers responds at `address`.
@@ -311,9 +311,7 @@ fn concurrent_instances(context: &Context) -> Result<()> {
     ensure!(nodes.stdout.trim() == "node/node-1", "it has {}", nodes.stdout);
     let traces = traces_of(&second.instance, &["process", "mount", "link", "route", "cgroup", "namespace"])?;
     second.instance.kill_supervisor();
-    process::wait_for("the supervisor to exit", LIMIT, || {
-        Ok((!second.instance.is_supervised()).then_some(()))
-    })?;
+    wait::until("the supervisor to exit", LIMIT, || Ok((!second.instance.is_supervised()).then_some(())))?;
     traces_of(&second.instance, &["link", "route", "cgroup"])?;
 
     // `up` and `down` do this first. Check the result before the next instance reuses the names.
@@ -343,7 +341,7 @@ fn killed(context: &Context) -> Result<()> {
     command.args(["kubernetes", "up", "--nodes", "1", "--name", &name]);
 
     let mut up = Process::spawn("kubernetes up", &mut command, &log)?;
-    let instance = process::wait_for("a half-booted Kubernetes", LIMIT, || {
+    let instance = wait::until("a half-booted Kubernetes", LIMIT, || {
         if let Some(status) = up.status()? {
             bail!("it exited ({status}):\n{}", std::fs::read_to_string(&log)?);
         }
@@ -354,7 +352,7 @@ fn killed(context: &Context) -> Result<()> {
 
     let traces = traces_of(&instance, &["process", "link"])?;
     up.kill()?;
-    process::wait_for("its removal", LIMIT, || Ok((!instance.dir().exists()).then_some(())))?;
+    wait::until("its removal", LIMIT, || Ok((!instance.dir().exists()).then_some(())))?;
     check_gone(&traces)?;
 
     let registry = Registry::lock()?;

@@ -8,11 +8,12 @@ use serde_json::{Value, json};
 
 use crate::harness::context::Context;
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, status, text};
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
 use crate::harness::scenarios::runner::{self, INSTALL, Scenario, extra, scenario};
 use crate::harness::scenarios::secure::entry;
 use crate::harness::tally::Tally;
 use crate::harness::toolchains::require;
+use crate::harness::{process, wait};
 
 const CLUSTER: &str = "kafkacluster/main";
 const NAME: &str = "main-schema-registry";
@@ -102,9 +103,8 @@ fn serves(lab: &Lab) -> Result<()> {
 fn profile(lab: &Lab) -> Result<()> {
     let config = lab.context.scratch("profiles")?;
     let ottla = |line: &str, input: &str| -> Result<String> {
-        let mut command = crate::harness::ottla::console::ottla_with_kubectl(lab.context, lab.kubernetes)?;
-        command.args(line.split(' ')).env("XDG_CONFIG_HOME", &config);
-        Ok(process::run_with_input(line, &mut command, process::input(input)?, LIMIT)?.success(line)?.stdout)
+        let ottla = Ottla::with_kubectl(lab.context, lab.kubernetes)?.env("XDG_CONFIG_HOME", &config);
+        Ok(ottla.words(line).input(input).run()?.stdout)
     };
 
     lab.apply(
@@ -123,7 +123,7 @@ fn profile(lab: &Lab) -> Result<()> {
         std::fs::read_to_string(entry.path().join("environ"))
             .is_ok_and(|variables| variables.contains(&marker))
     };
-    process::wait_for_slowly("every kubectl port-forward to exit", LIMIT, || {
+    wait::until_slowly("every kubectl port-forward to exit", LIMIT, || {
         Ok((!std::fs::read_dir("/proc")?.flatten().any(is_child)).then_some(()))
     })?;
     lab.kubectl(&["delete", "kafkatopic/orders"]).map(drop)
@@ -133,7 +133,7 @@ fn exposed(lab: &Lab) -> Result<()> {
     let change = |settings: Value, is_expected: fn(&str) -> bool| {
         let patch = json!({"spec": {"schemaRegistry": settings}});
         lab.kubectl(&["patch", CLUSTER, "--type=merge", "--patch", &patch.to_string()])?;
-        process::wait_for_slowly("the URL in the user's Secret", LIMIT, || {
+        wait::until_slowly("the URL in the user's Secret", LIMIT, || {
             Ok(Some(entry(lab, "partner", URL)?).filter(|url| is_expected(url)))
         })
     };
@@ -148,7 +148,7 @@ fn exposed(lab: &Lab) -> Result<()> {
     }
 
     let mut last = String::new();
-    let read = process::wait_for_slowly("the subject's versions", LIMIT, || {
+    let read = wait::until_slowly("the subject's versions", LIMIT, || {
         let output = process::run("curl", &mut curl, LIMIT)?;
         last = output.stdout + &output.stderr;
         Ok((last == "[1]").then_some(()))
@@ -166,7 +166,7 @@ fn killed(lab: &Lab) -> Result<()> {
     let [first, second] = replicas(lab)?;
     lab.kill(&first, "registry")?;
     let id = register(lab, &second, "long")?;
-    let first = process::wait_for_slowly("the killed replica to be ready", LIMIT, || {
+    let first = wait::until_slowly("the killed replica to be ready", LIMIT, || {
         let pod = lab.get(&format!("pod/{}", text(&first, "/metadata/name")))?;
         let container = status(&pod, "registry")?;
         Ok((container["restartCount"] == 1 && container["ready"] == true).then_some(pod))
@@ -193,15 +193,15 @@ fn renewed(lab: &Lab) -> Result<()> {
     let old_ca = authorities()?;
     let old = presented(&replicas(lab)?[0])?;
     lab.kubectl(&["annotate", CLUSTER, "ottla.dev/renew-certificates=now"])?;
-    process::wait_for_slowly("the old CA of the nodes to be removed", LIMIT * 3, || {
+    wait::until_slowly("the old CA of the nodes to be removed", LIMIT * 3, || {
         Ok((!authorities()?.contains(&old_ca)).then_some(()))
     })?;
     lab.kill(&lab.get("pod/main-nodes-0")?, "broker")?;
 
     for pod in replicas(lab)? {
-        process::wait_for_slowly("a new certificate", LIMIT, || Ok((presented(&pod)? != old).then_some(())))?;
+        wait::until_slowly("a new certificate", LIMIT, || Ok((presented(&pod)? != old).then_some(())))?;
         let mut error = String::new();
-        let written = process::wait_for_slowly("a write after the broker's restart", LIMIT, || {
+        let written = wait::until_slowly("a write after the broker's restart", LIMIT, || {
             Ok(register(lab, &pod, "double").map_err(|failure| error = format!("{failure:#}")).ok())
         });
         written.context(error)?;
@@ -213,7 +213,7 @@ fn renewed(lab: &Lab) -> Result<()> {
 
 fn disabled(lab: &Lab) -> Result<()> {
     set_enabled(lab, false)?;
-    process::wait_for_slowly("the registry's objects to be deleted", LIMIT, || {
+    wait::until_slowly("the registry's objects to be deleted", LIMIT, || {
         let kinds = "deployments,services,poddisruptionbudgets,networkpolicies,pods";
         Ok(lab.get_list(kinds, "app.kubernetes.io/name=ottla-registry")?.is_empty().then_some(()))
     })?;
@@ -236,7 +236,7 @@ fn set_enabled(lab: &Lab, enabled: bool) -> Result<()> {
         lab.wait(CLUSTER, "condition=SchemaRegistryReady")?;
     }
     lab.wait_ready(CLUSTER)?;
-    process::wait_for_slowly("the user's Secret to follow", LIMIT, || {
+    wait::until_slowly("the user's Secret to follow", LIMIT, || {
         let has_url = lab.get(&format!("secret/{USER}"))?["data"].get(URL).is_some();
         Ok((has_url == enabled).then_some(()))
     })

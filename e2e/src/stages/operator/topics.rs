@@ -19,9 +19,9 @@ use crate::harness::clients::http;
 use crate::harness::context::Context;
 use crate::harness::host::usage;
 use crate::harness::kubernetes::operator_fixture::{CLUSTER, Fixture, NAMESPACE, condition};
-use crate::harness::process::{self, Process, ProcessId};
+use crate::harness::process::{Process, ProcessId};
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::timing;
+use crate::harness::{timing, wait};
 
 const LIMIT: Duration = Duration::from_secs(120);
 /// The operator reconciles every topic once a minute, with up to ten seconds of jitter.
@@ -37,7 +37,7 @@ const ALLOCATED_BYTES_MAX: u64 = 11 << 20;
 const KILLS: usize = 20;
 
 /// The name of a scenario, and the scenario.
-type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
+type Scenario = (&'static str, fn(&mut ManagedTopics<'_>) -> Result<()>);
 
 const SCENARIOS: &[Scenario] = &[
     ("a topic waits for its cluster and then becomes ready", early),
@@ -56,16 +56,16 @@ const SCENARIOS: &[Scenario] = &[
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    let mut lab = Lab { context, fixture: Fixture::new(context)? };
+    let mut managed = ManagedTopics { context, fixture: Fixture::new(context)? };
     for (name, scenario) in SCENARIOS {
         let started = Instant::now();
-        checks.check(name, scenario(&mut lab));
+        checks.check(name, scenario(&mut managed));
         println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
     }
 
     checks.check(
         "nothing unexpected in the operator's log",
-        lab.fixture.check_log(&[
+        managed.fixture.check_log(&[
             "/kafkatopics\"",
             "/kafkausers\"",
             "/kafkaexternalclusters\"",
@@ -79,7 +79,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     Ok(checks.tally())
 }
 
-struct Lab<'a> {
+/// The topics of the operator's cluster, both as resources and as the broker has them.
+struct ManagedTopics<'a> {
     context: &'a Context,
     fixture: Fixture,
 }
@@ -92,14 +93,9 @@ fn topic(name: &str, spec: &str) -> String {
     )
 }
 
-impl Lab<'_> {
+impl ManagedTopics<'_> {
     fn apply(&self, manifest: &str) -> Result<()> {
         self.fixture.kubernetes().apply(manifest)
-    }
-
-    fn kubectl(&self, arguments: &[&str]) -> Result<String> {
-        let all = [&["-n", NAMESPACE], arguments].concat();
-        Ok(self.fixture.kubernetes().kubectl(&all)?.success(&arguments.join(" "))?.stdout)
     }
 
     fn find(&self, name: &str) -> Result<Option<Value>> {
@@ -113,7 +109,7 @@ impl Lab<'_> {
     }
 
     fn wait_within(&self, limit: Duration, name: &str, kind: &str) -> Result<(String, String)> {
-        let found = process::wait_for_slowly(&format!("{name} to be {kind}"), limit, || {
+        let found = wait::until_slowly(&format!("{name} to be {kind}"), limit, || {
             let Some(object) = self.find(name)? else { return Ok(None) };
             Ok(condition(&object, kind))
         });
@@ -131,8 +127,9 @@ impl Lab<'_> {
 
     fn wait_event(&self, name: &str, reason: &str) -> Result<()> {
         let about = format!("involvedObject.name={name},reason={reason}");
-        process::wait_for_slowly(&format!("an event {reason} of {name}"), LIMIT, || {
-            let events = self.kubectl(&["get", "events", "--field-selector", &about, "-o", "name"])?;
+        wait::until_slowly(&format!("an event {reason} of {name}"), LIMIT, || {
+            let events =
+                self.fixture.kubectl(&["get", "events", "--field-selector", &about, "-o", "name"])?;
             Ok((!events.trim().is_empty()).then_some(()))
         })
     }
@@ -207,51 +204,51 @@ impl Lab<'_> {
     /// The resource versions of all topics but `others`.
     fn versions(&self, others: &[&str]) -> Result<BTreeMap<String, String>> {
         let columns = "jsonpath={range .items[*]}{.metadata.name} {.metadata.resourceVersion}{\"\\n\"}{end}";
-        let lines = self.kubectl(&["get", "kafkatopics", "-o", columns])?;
+        let lines = self.fixture.kubectl(&["get", "kafkatopics", "-o", columns])?;
         let versions = lines.lines().filter_map(|line| line.split_once(' '));
         let versions = versions.filter(|(name, _)| !others.contains(name));
         Ok(versions.map(|(name, version)| (name.to_owned(), version.to_owned())).collect())
     }
 }
 
-fn early(lab: &mut Lab<'_>) -> Result<()> {
-    lab.apply(&topic("early", "partitions: 1"))?;
-    let (reason, _) = lab.wait("early", "Reconciling")?;
+fn early(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.apply(&topic("early", "partitions: 1"))?;
+    let (reason, _) = managed.wait("early", "Reconciling")?;
     ensure!(reason == "ClusterNotFound", "{reason}");
 
     // The broker is already formatted, so the cluster must adopt its id.
-    lab.apply(&format!(
+    managed.apply(&format!(
         "{{apiVersion: v1, kind: Secret, stringData: {{clusterId: {CLUSTER_ID}}}, metadata: {{name: {CLUSTER}-identity, \
          namespace: {NAMESPACE}, labels: {{app.kubernetes.io/managed-by: ottla-operator, ottla.dev/cluster: {CLUSTER}}}}}}}"
     ))?;
-    lab.apply(&lab.fixture.cluster(""))?;
-    lab.fixture.start_pod()?;
-    lab.fixture.wait_cluster("Ready")?;
-    lab.wait("early", "Ready")?;
-    lab.check_live("early", 1, &[])
+    managed.apply(&managed.fixture.cluster(""))?;
+    managed.fixture.start_pod()?;
+    managed.fixture.wait_cluster("Ready")?;
+    managed.wait("early", "Ready")?;
+    managed.check_live("early", 1, &[])
 }
 
 /// The topics are applied before the operator starts, because `kubectl apply` is slower than the operator. The rate is
 /// recorded and not asserted, because it depends on the API server and the machine's load.
-fn many(lab: &mut Lab<'_>) -> Result<()> {
-    lab.fixture.stop_operator()?;
+fn many(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.fixture.stop_operator()?;
     let started = Instant::now();
     let manifest = (0..MANY).map(|number| topic(&format!("many-{number}"), "partitions: 1"));
-    lab.apply(&manifest.collect::<String>())?;
+    managed.apply(&manifest.collect::<String>())?;
     println!("  {MANY} topics: applied in {:.1} s", started.elapsed().as_secs_f64());
 
     let started = Instant::now();
-    lab.fixture.start_operator()?;
-    let address = lab.fixture.operator_http()?;
+    managed.fixture.start_operator()?;
+    let address = managed.fixture.operator_http()?;
     // Listing the topics would slow down the API server, so read the operator's metric.
     let line = format!("ottla_operator_topics{{state=\"ready\"}} {}\n", MANY + 1);
-    process::wait_for("a thousand topics", 2 * LIMIT, || {
+    wait::until("a thousand topics", 2 * LIMIT, || {
         Ok(http::get(address, "/metrics").is_ok_and(|page| page.contains(&line)).then_some(()))
     })?;
     let took = started.elapsed();
-    let memory = usage::memory(lab.fixture.operator())?;
-    let allocated_bytes = usage::allocated_bytes(lab.fixture.operator())?;
-    let cpu = usage::cpu(lab.fixture.operator())?;
+    let memory = usage::memory(managed.fixture.operator())?;
+    let allocated_bytes = usage::allocated_bytes(managed.fixture.operator())?;
+    let cpu = usage::cpu(managed.fixture.operator())?;
     timing::record(&format!("operator: start to {MANY} Ready topics"), took, MANY_TARGET);
     println!(
         "  the operator used {:.1} s of CPU time, and has allocated {:.1} MiB of its RSS of {:.1} MiB",
@@ -259,26 +256,26 @@ fn many(lab: &mut Lab<'_>) -> Result<()> {
         allocated_bytes as f64 / f64::from(1 << 20),
         memory.resident as f64 / f64::from(1 << 20)
     );
-    let count = lab.kafka(move |client| async move { Ok(client.all_topics().await?.topics.len()) })?;
+    let count = managed.kafka(move |client| async move { Ok(client.all_topics().await?.topics.len()) })?;
     ensure!(count >= MANY, "Kafka has {count} topics");
     let states = "jsonpath={range .items[*]}{.status.conditions[?(@.type==\"Ready\")].status}{\"\\n\"}{end}";
-    let states = lab.kubectl(&["get", "kafkatopics", "-o", states])?;
+    let states = managed.fixture.kubectl(&["get", "kafkatopics", "-o", states])?;
     let ready = states.lines().filter(|state| *state == "True").count();
     ensure!(ready == MANY + 1, "{ready} resources are ready");
     ensure!(allocated_bytes <= ALLOCATED_BYTES_MAX, "the operator has allocated {allocated_bytes} bytes");
     Ok(())
 }
 
-fn altered(lab: &mut Lab<'_>) -> Result<()> {
-    lab.apply(&topic("orders", "config: {retention.ms: 5000, cleanup.policy: delete}"))?;
-    lab.wait("orders", "Ready")?;
-    lab.check_live("orders", 1, &[("retention.ms", "5000"), ("cleanup.policy", "delete")])?;
-    lab.apply(&topic("orders", "partitions: 3, config: {retention.ms: 6000, segment.ms: 70000}"))?;
-    lab.wait("orders", "Ready")?;
-    lab.check_live("orders", 3, &[("retention.ms", "6000"), ("segment.ms", "70000")])?;
+fn altered(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.apply(&topic("orders", "config: {retention.ms: 5000, cleanup.policy: delete}"))?;
+    managed.wait("orders", "Ready")?;
+    managed.check_live("orders", 1, &[("retention.ms", "5000"), ("cleanup.policy", "delete")])?;
+    managed.apply(&topic("orders", "partitions: 3, config: {retention.ms: 6000, segment.ms: 70000}"))?;
+    managed.wait("orders", "Ready")?;
+    managed.check_live("orders", 3, &[("retention.ms", "6000"), ("segment.ms", "70000")])?;
 
-    let status = &lab.find("orders")?.context("no orders")?["status"];
-    let live = lab.live("orders")?.context("no topic")?.0;
+    let status = &managed.find("orders")?.context("no orders")?["status"];
+    let live = managed.live("orders")?.context("no topic")?.0;
     ensure!(
         status["partitions"] == 3 && status["topicId"] == live.id.to_string().as_str(),
         "the status is {status:#}"
@@ -286,87 +283,89 @@ fn altered(lab: &mut Lab<'_>) -> Result<()> {
     Ok(())
 }
 
-fn rejected(lab: &mut Lab<'_>) -> Result<()> {
-    lab.apply(&topic("orders", "partitions: 2"))?;
-    lab.wait_stalled("orders", "NotPossible", &["spec.partitions", "3 partitions"])?;
-    lab.wait_event("orders", "NotPossible")?;
-    lab.apply(&topic("orders", "partitions: 3, replicas: 2"))?;
-    lab.wait_stalled("orders", "KafkaRefuses", &["spec.replicas", "the cluster has 1"])?;
-    lab.apply(&topic("orders", "partitions: 3, config: {retention.ms: soon}"))?;
-    lab.wait_stalled("orders", "KafkaRefuses", &["spec.config.retention.ms", "soon"])?;
-    lab.apply(&topic("orders", "partitions: 3, config: {retention.ms: 6000}"))?;
-    lab.wait("orders", "Ready")?;
-    lab.check_live("orders", 3, &[("retention.ms", "6000")])?;
+fn rejected(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.apply(&topic("orders", "partitions: 2"))?;
+    managed.wait_stalled("orders", "NotPossible", &["spec.partitions", "3 partitions"])?;
+    managed.wait_event("orders", "NotPossible")?;
+    managed.apply(&topic("orders", "partitions: 3, replicas: 2"))?;
+    managed.wait_stalled("orders", "KafkaRefuses", &["spec.replicas", "the cluster has 1"])?;
+    managed.apply(&topic("orders", "partitions: 3, config: {retention.ms: soon}"))?;
+    managed.wait_stalled("orders", "KafkaRefuses", &["spec.config.retention.ms", "soon"])?;
+    managed.apply(&topic("orders", "partitions: 3, config: {retention.ms: 6000}"))?;
+    managed.wait("orders", "Ready")?;
+    managed.check_live("orders", 3, &[("retention.ms", "6000")])?;
 
-    lab.create("stock_eu", 1)?;
-    lab.apply(&topic("stock.eu", "partitions: 1"))?;
-    lab.wait_stalled("stock.eu", "KafkaRefuses", &["spec.topicName", "stock_eu"])?;
-    lab.apply(&topic("wide", "partitions: 1, replicas: 9"))?;
-    lab.wait_stalled("wide", "KafkaRefuses", &["spec.replicas"])?;
+    managed.create("stock_eu", 1)?;
+    managed.apply(&topic("stock.eu", "partitions: 1"))?;
+    managed.wait_stalled("stock.eu", "KafkaRefuses", &["spec.topicName", "stock_eu"])?;
+    managed.apply(&topic("wide", "partitions: 1, replicas: 9"))?;
+    managed.wait_stalled("wide", "KafkaRefuses", &["spec.replicas"])?;
     for name in ["stock.eu", "wide"] {
-        let finalizers = &lab.find(name)?.context("no resource")?["metadata"]["finalizers"];
+        let finalizers = &managed.find(name)?.context("no resource")?["metadata"]["finalizers"];
         ensure!(finalizers.is_null(), "{name} has no topic and the finalizers {finalizers}");
-        lab.kubectl(&["delete", "kafkatopic", name])?;
+        managed.fixture.kubectl(&["delete", "kafkatopic", name])?;
     }
-    lab.delete("stock_eu")
+    managed.delete("stock_eu")
 }
 
-fn adopted(lab: &mut Lab<'_>) -> Result<()> {
-    lab.create("theirs", 2)?;
-    lab.set("theirs", "retention.ms", "7000")?;
-    lab.apply(&topic("theirs", "partitions: 3"))?;
-    lab.wait_stalled("theirs", "TopicExists", &["spec.adopt"])?;
-    lab.check_live("theirs", 2, &[("retention.ms", "7000")])?;
-    lab.apply(&topic("theirs", "partitions: 3, adopt: true"))?;
-    lab.wait("theirs", "Ready")?;
-    lab.wait_event("theirs", "Adopted")?;
-    lab.check_live("theirs", 3, &[])
+fn adopted(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.create("theirs", 2)?;
+    managed.set("theirs", "retention.ms", "7000")?;
+    managed.apply(&topic("theirs", "partitions: 3"))?;
+    managed.wait_stalled("theirs", "TopicExists", &["spec.adopt"])?;
+    managed.check_live("theirs", 2, &[("retention.ms", "7000")])?;
+    managed.apply(&topic("theirs", "partitions: 3, adopt: true"))?;
+    managed.wait("theirs", "Ready")?;
+    managed.wait_event("theirs", "Adopted")?;
+    managed.check_live("theirs", 3, &[])
 }
 
-fn duplicates(lab: &mut Lab<'_>) -> Result<()> {
-    lab.apply(&topic("first", "topicName: Shared, partitions: 2"))?;
-    lab.wait("first", "Ready")?;
-    lab.apply(&topic("second", "topicName: Shared, partitions: 2, adopt: true"))?;
-    lab.wait_stalled("second", "TopicTaken", &["'first'", "spec.topicName"])?;
-    let before = lab.live("Shared")?.context("no topic")?.0.id;
-    lab.kubectl(&["delete", "kafkatopic", "first"])?;
-    lab.wait("second", "Ready")?;
-    let after = lab.live("Shared")?.context("the topic was deleted with its first resource")?.0.id;
+fn duplicates(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.apply(&topic("first", "topicName: Shared, partitions: 2"))?;
+    managed.wait("first", "Ready")?;
+    managed.apply(&topic("second", "topicName: Shared, partitions: 2, adopt: true"))?;
+    managed.wait_stalled("second", "TopicTaken", &["'first'", "spec.topicName"])?;
+    let before = managed.live("Shared")?.context("no topic")?.0.id;
+    managed.fixture.kubectl(&["delete", "kafkatopic", "first"])?;
+    managed.wait("second", "Ready")?;
+    let after = managed.live("Shared")?.context("the topic was deleted with its first resource")?.0.id;
     ensure!(before == after, "the topic was deleted and created again");
     Ok(())
 }
 
 /// One periodic reconciliation finds all changes, so the scenario waits only once.
-fn drift(lab: &mut Lab<'_>) -> Result<()> {
+fn drift(managed: &mut ManagedTopics<'_>) -> Result<()> {
     let names = ["changed", "grown", "lost", "replaced"];
-    lab.apply(&names.map(|name| topic(name, "partitions: 2, config: {retention.ms: 5000}")).concat())?;
+    managed.apply(&names.map(|name| topic(name, "partitions: 2, config: {retention.ms: 5000}")).concat())?;
     for name in names {
-        lab.wait(name, "Ready")?;
+        managed.wait(name, "Ready")?;
     }
-    let before = lab.versions(&names)?;
-    lab.set("changed", "retention.ms", "1")?;
-    lab.set("changed", "segment.ms", "70000")?;
+    let before = managed.versions(&names)?;
+    managed.set("changed", "retention.ms", "1")?;
+    managed.set("changed", "segment.ms", "70000")?;
     let growth = [NewPartitions { topic: "grown".to_owned(), count: 5, assignments: None }];
-    lab.kafka(move |client| async move { Ok(client.create_partitions(&growth, false).await.remove(0).1?) })?;
-    lab.delete("lost")?;
-    lab.delete("replaced")?;
-    lab.create("replaced", 2)?;
+    managed.kafka(
+        move |client| async move { Ok(client.create_partitions(&growth, false).await.remove(0).1?) },
+    )?;
+    managed.delete("lost")?;
+    managed.delete("replaced")?;
+    managed.create("replaced", 2)?;
 
     let started = Instant::now();
-    process::wait_for_slowly("the next periodic reconciliation", DRIFT_TARGET + LIMIT, || {
-        let grown = lab.find("grown")?.context("no resource")?;
+    wait::until_slowly("the next periodic reconciliation", DRIFT_TARGET + LIMIT, || {
+        let grown = managed.find("grown")?.context("no resource")?;
         Ok(condition(&grown, "Stalled"))
     })?;
     timing::record("operator: topic drift to its detection", started.elapsed(), DRIFT_TARGET);
-    lab.wait_stalled("grown", "NotPossible", &["5 partitions", "shrink to 2"])?;
+    managed.wait_stalled("grown", "NotPossible", &["5 partitions", "shrink to 2"])?;
     for (name, reason) in [("changed", "Drift"), ("lost", "TopicLost"), ("replaced", "TopicReplaced")] {
-        lab.wait_event(name, reason)?;
-        lab.wait(name, "Ready")?;
-        lab.check_live(name, 2, &[("retention.ms", "5000")])?;
+        managed.wait_event(name, reason)?;
+        managed.wait(name, "Ready")?;
+        managed.check_live(name, 2, &[("retention.ms", "5000")])?;
     }
-    lab.apply(&topic("grown", "partitions: 5, config: {retention.ms: 5000}"))?;
-    lab.wait("grown", "Ready")?;
-    let after = lab.versions(&names)?;
+    managed.apply(&topic("grown", "partitions: 5, config: {retention.ms: 5000}"))?;
+    managed.wait("grown", "Ready")?;
+    let after = managed.versions(&names)?;
     let written = before.iter().filter(|(name, version)| after.get(*name) != Some(version)).count();
     ensure!(written == 0 && before.len() >= MANY, "{written} of {} resources were written", before.len());
     Ok(())
@@ -374,7 +373,7 @@ fn drift(lab: &mut Lab<'_>) -> Result<()> {
 
 /// Each round creates topics, alters half of the previous round's and deletes the rest. The operator is killed meanwhile,
 /// later in each round.
-fn killed(lab: &mut Lab<'_>) -> Result<()> {
+fn killed(managed: &mut ManagedTopics<'_>) -> Result<()> {
     const TOPICS: usize = 10;
     let name = |round: usize, number: usize| format!("killed-{round}-{number}");
     for round in 0..KILLS {
@@ -390,8 +389,8 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
             .collect();
         let started = Instant::now();
         let moment = Duration::from_millis(round as u64 * 40);
-        let kubernetes = lab.fixture.kubernetes();
-        let operator = ProcessId::from_pid(lab.fixture.operator())?;
+        let kubernetes = managed.fixture.kubernetes();
+        let operator = ProcessId::from_pid(managed.fixture.operator())?;
         let changes = || -> Result<()> {
             if !gone.is_empty() {
                 let mut delete = vec!["-n", NAMESPACE, "delete", "kafkatopic", "--wait=false"];
@@ -403,12 +402,12 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
 
         std::thread::scope(|scope| {
             let changes = scope.spawn(changes);
-            process::wait_for("a moment", LIMIT, || Ok((started.elapsed() >= moment).then_some(())))?;
+            wait::until("a moment", LIMIT, || Ok((started.elapsed() >= moment).then_some(())))?;
             operator.signal(Signal::KILL)?;
             changes.join().map_err(|_| anyhow::anyhow!("a thread panicked"))?
         })?;
-        lab.fixture.kill_operator()?;
-        lab.fixture.start_operator()?;
+        managed.fixture.kill_operator()?;
+        managed.fixture.start_operator()?;
     }
 
     let expected: BTreeMap<String, usize> = (0..KILLS)
@@ -417,8 +416,8 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
         .map(|(round, number)| (name(round, number), if round == KILLS - 1 { 1 } else { 2 }))
         .collect();
     let mut found = BTreeMap::new();
-    let waited = process::wait_for_slowly("all topics to match their specs", LIMIT, || {
-        let list = lab.fixture.kubernetes().get(&["-n", NAMESPACE, "kafkatopics"])?.unwrap_or_default();
+    let waited = wait::until_slowly("all topics to match their specs", LIMIT, || {
+        let list = managed.fixture.kubernetes().get(&["-n", NAMESPACE, "kafkatopics"])?.unwrap_or_default();
         let ours = list["items"].as_array().map(Vec::as_slice).unwrap_or_default().iter();
         let named = ours.filter_map(|one| Some((one["metadata"]["name"].as_str()?.to_owned(), one)));
         let ready = |one: &Value| condition(one, "Ready").and_then(|_| one["status"]["partitions"].as_u64());
@@ -429,7 +428,7 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
         Ok((found == expected).then_some(()))
     });
     waited.with_context(|| format!("{found:?}"))?;
-    let live = lab.kafka(|client| async move {
+    let live = managed.kafka(|client| async move {
         let topics = client.all_topics().await?.topics.clone();
         let ours = topics.into_iter().filter(|(name, _)| name.starts_with("killed-"));
         Ok(ours.map(|(name, topic)| (name, topic.partitions.len())).collect::<BTreeMap<_, _>>())
@@ -438,79 +437,82 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
     Ok(())
 }
 
-fn deleted(lab: &mut Lab<'_>) -> Result<()> {
-    lab.create("foreign", 1)?;
-    lab.apply(&(topic("ours", "partitions: 1") + &topic("foreign", "partitions: 1")))?;
-    lab.wait("ours", "Ready")?;
-    lab.wait("foreign", "Stalled")?;
-    lab.kubectl(&["delete", "kafkatopic", "ours", "foreign"])?;
-    ensure!(lab.live("ours")?.is_none(), "the topic has outlived its resource");
-    ensure!(lab.live("foreign")?.is_some(), "a topic that the resource did not own was deleted");
+fn deleted(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.create("foreign", 1)?;
+    managed.apply(&(topic("ours", "partitions: 1") + &topic("foreign", "partitions: 1")))?;
+    managed.wait("ours", "Ready")?;
+    managed.wait("foreign", "Stalled")?;
+    managed.fixture.kubectl(&["delete", "kafkatopic", "ours", "foreign"])?;
+    ensure!(managed.live("ours")?.is_none(), "the topic has outlived its resource");
+    ensure!(managed.live("foreign")?.is_some(), "a topic that the resource did not own was deleted");
     Ok(())
 }
 
-fn orphaned(lab: &mut Lab<'_>) -> Result<()> {
-    lab.apply(&(topic("left", "partitions: 1") + &topic("together", "partitions: 1")))?;
-    lab.wait("left", "Ready")?;
-    lab.wait("together", "Ready")?;
+fn orphaned(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.apply(&(topic("left", "partitions: 1") + &topic("together", "partitions: 1")))?;
+    managed.wait("left", "Ready")?;
+    managed.wait("together", "Ready")?;
 
     // Like `kubectl delete -f` of a file with both. The operator gets both events at once, so its cache of clusters is
     // stale and it has to query the API server.
-    let operator = ProcessId::from_pid(lab.fixture.operator())?;
+    let operator = ProcessId::from_pid(managed.fixture.operator())?;
     operator.signal(Signal::STOP)?;
 
     let cluster = format!("kafkacluster/{CLUSTER}");
-    let deleted = lab.kubectl(&["delete", "--wait=false", &cluster, "kafkatopic/together"]);
+    let deleted = managed.fixture.kubectl(&["delete", "--wait=false", &cluster, "kafkatopic/together"]);
     operator.signal(Signal::CONT)?;
     deleted?;
-    lab.kubectl(&["wait", "kafkatopic/together", "--for=delete", "--timeout=120s"])?;
-    ensure!(lab.live("together")?.is_some(), "a topic was deleted together with its cluster");
+    managed.fixture.kubectl(&["wait", "kafkatopic/together", "--for=delete", "--timeout=120s"])?;
+    ensure!(managed.live("together")?.is_some(), "a topic was deleted together with its cluster");
 
-    let (reason, _) = lab.wait("left", "Reconciling")?;
+    let (reason, _) = managed.wait("left", "Reconciling")?;
     ensure!(reason == "ClusterNotFound" || reason == "ClusterDeleted", "{reason}");
     let started = Instant::now();
 
     // `kubectl delete --all` would send one rate-limited request per resource.
     let all = format!("/apis/ottla.dev/v1alpha1/namespaces/{NAMESPACE}/kafkatopics");
-    lab.kubectl(&["delete", "--raw", &all])?;
-    process::wait_for_slowly("the deletion of all KafkaTopics", LIMIT, || {
-        Ok(lab.kubectl(&["get", "kafkatopics", "-o", "name"])?.trim().is_empty().then_some(()))
+    managed.fixture.kubectl(&["delete", "--raw", &all])?;
+    wait::until_slowly("the deletion of all KafkaTopics", LIMIT, || {
+        Ok(managed.fixture.kubectl(&["get", "kafkatopics", "-o", "name"])?.trim().is_empty().then_some(()))
     })?;
     println!("  all released in {:.1} s", started.elapsed().as_secs_f64());
-    ensure!(lab.live("left")?.is_some(), "a topic was deleted although its cluster was already gone");
+    ensure!(managed.live("left")?.is_some(), "a topic was deleted although its cluster was already gone");
     Ok(())
 }
 
 /// `kubectl delete -f crds` deletes all resources, but no records.
-fn definition_deleted(lab: &mut Lab<'_>) -> Result<()> {
-    lab.apply(&topic("precious", "partitions: 1"))?;
-    lab.wait("precious", "Ready")?;
-    lab.kubectl(&["delete", "crd", "kafkatopics.ottla.dev", "--timeout=120s"])?;
-    let crds = lab.context.root().join("crds").display().to_string();
-    lab.kubectl(&["apply", "-f", &crds])?;
-    lab.kubectl(&["wait", "--for=condition=Established", "crd", "--all", "--timeout=120s"])?;
-    ensure!(lab.live("precious")?.is_some(), "the topic was deleted with its CRD");
+fn definition_deleted(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.apply(&topic("precious", "partitions: 1"))?;
+    managed.wait("precious", "Ready")?;
+    managed.fixture.kubectl(&["delete", "crd", "kafkatopics.ottla.dev", "--timeout=120s"])?;
+    let crds = managed.context.root().join("crds").display().to_string();
+    managed.fixture.kubectl(&["apply", "-f", &crds])?;
+    managed.fixture.kubectl(&["wait", "--for=condition=Established", "crd", "--all", "--timeout=120s"])?;
+    ensure!(managed.live("precious")?.is_some(), "the topic was deleted with its CRD");
     Ok(())
 }
 
 /// The namespace's topics and its cluster are deleted in any order. The operator runs with cluster-wide credentials,
 /// because Roles in the namespace are deleted with it.
-fn namespace_deleted(lab: &mut Lab<'_>) -> Result<()> {
-    lab.fixture.stop_operator()?;
-    let dir = lab.context.scratch("cluster-wide")?;
-    let mut command = Command::new(lab.context.operator()?);
-    command.env("KUBECONFIG", lab.fixture.kubernetes().kubeconfig());
+fn namespace_deleted(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.fixture.stop_operator()?;
+    let dir = managed.context.scratch("cluster-wide")?;
+    let mut command = Command::new(managed.context.operator()?);
+    command.env("KUBECONFIG", managed.fixture.kubernetes().kubeconfig());
     command.args(["--image", "ottla:1", "--lease-namespace", "default", "--http", "127.0.0.1:0"]);
     command.args(["--name", "cluster-wide", "--log-format", "text"]);
     let operator = Process::spawn("ottla-operator", &mut command, &dir.join("log"))?;
 
-    lab.apply(&(lab.fixture.cluster("") + "\n---\n" + &topic("kept", "partitions: 1")))?;
-    lab.fixture.start_pod()?;
-    lab.wait("kept", "Ready").with_context(|| std::fs::read_to_string(operator.log()).unwrap_or_default())?;
-    let deleted = lab.fixture.kubernetes().kubectl(&["delete", "namespace", NAMESPACE, "--timeout=120s"])?;
+    managed.apply(&(managed.fixture.cluster("") + "\n---\n" + &topic("kept", "partitions: 1")))?;
+    managed.fixture.start_pod()?;
+    managed
+        .wait("kept", "Ready")
+        .with_context(|| std::fs::read_to_string(operator.log()).unwrap_or_default())?;
+    let deleted =
+        managed.fixture.kubernetes().kubectl(&["delete", "namespace", NAMESPACE, "--timeout=120s"])?;
     deleted
         .success("kubectl delete namespace")
         .with_context(|| std::fs::read_to_string(operator.log()).unwrap_or_default())?;
-    ensure!(lab.live("kept")?.is_some(), "the topic was deleted with its namespace");
+    ensure!(managed.live("kept")?.is_some(), "the topic was deleted with its namespace");
     Ok(())
 }

@@ -2,20 +2,20 @@
 //! Secrets, ownership, grants, drift, a killed operator, and the operator's memory with many users.
 
 mod credentials;
-mod lab;
 mod ownership;
 mod scale;
+mod secured_cluster;
 
 use std::time::Instant;
 
 use anyhow::Result;
 
-use self::lab::Lab;
+use self::secured_cluster::SecuredCluster;
 use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 
 /// The name of a scenario, and the scenario.
-type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
+type Scenario = (&'static str, fn(&mut SecuredCluster<'_>) -> Result<()>);
 
 const SCENARIOS: &[Scenario] = &[
     ("a SCRAM user's Secret alone gives exactly the declared permissions", credentials::scram),
@@ -35,12 +35,12 @@ const SCENARIOS: &[Scenario] = &[
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    let mut lab = Lab::new(context)?;
+    let mut secured = SecuredCluster::new(context)?;
     for (name, scenario) in SCENARIOS {
         let started = Instant::now();
-        checks.check(name, scenario(&mut lab));
+        checks.check(name, scenario(&mut secured));
         println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
     }
-    checks.check("nothing unexpected in the operator's log", lab.fixture.check_log(&[]));
+    checks.check("nothing unexpected in the operator's log", secured.fixture.check_log(&[]));
     Ok(checks.tally())
 }

@@ -6,8 +6,8 @@ use anyhow::{Result, ensure};
 
 use crate::demo;
 use crate::harness::context::Context;
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::demo::round_trip;
-use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::toolchains::cargo::LIMIT;
 
@@ -24,9 +24,9 @@ fn refuses_what_it_omits(context: &Context) -> Result<()> {
     let registry = context.root().join("examples/schema-registry.yaml");
     let up = ["up", "-f", &registry.to_string_lossy()];
     for arguments in [&["console"][..], &["schemas", "list"], &["consume", "orders", "--decode"], &up] {
-        let mut ottla = Command::new(context.target_directory()?.join("demo/ottla"));
-        ottla.args(arguments).current_dir(context.scratch("demo")?).env_clear();
-        let output = process::run("ottla", &mut ottla, LIMIT)?;
+        let mut program = Command::new(context.target_directory()?.join("demo/ottla"));
+        program.current_dir(context.scratch("demo")?).env_clear();
+        let output = Ottla::from_command(program).args(arguments).limit(LIMIT).output()?;
         let is_refused = !output.status.success() && output.stderr.contains("not part of this build");
         ensure!(is_refused, "ottla {}: {}", arguments.join(" "), output.text());
     }

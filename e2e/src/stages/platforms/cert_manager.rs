@@ -13,11 +13,12 @@ use serde_json::{Value, json};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::{Version, controllers};
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::mirror::eventually;
+use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Process};
 use crate::harness::scenarios::secure::entry;
 use crate::harness::scenarios::{self, runner};
 use crate::harness::tally::Tally;
+use crate::harness::wait::{self, eventually};
 
 const CLUSTER: &str = "kafkacluster/main";
 /// The `Certificate` of each listener, which is also the name of its Secret, and the listener's port.
@@ -211,9 +212,7 @@ fn containers(lab: &Lab) -> Result<String> {
 }
 
 fn ottla(lab: &Lab, properties: &Path, arguments: &[&str]) -> Result<Command> {
-    let mut command = Command::new(lab.context.cli()?);
-    command.args(arguments).arg("--command-config").arg(properties);
-    Ok(command)
+    Ok(Ottla::new(lab.context)?.args(arguments).command_config(properties).into_command())
 }
 
 /// Writes numbered records as the user `shop`.
@@ -234,7 +233,7 @@ impl<'a> Producer<'a> {
     /// Writes until `check` succeeds. No write may fail.
     fn write_until(&mut self, what: &str, check: impl Fn() -> Result<()>) -> Result<()> {
         let mut last = Ok(());
-        let waited = process::wait_for_slowly(what, LIMIT * 2, || {
+        let waited = wait::until_slowly(what, LIMIT * 2, || {
             self.write()?;
             last = check();
             Ok(last.is_ok().then_some(()))

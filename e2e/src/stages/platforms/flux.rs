@@ -16,11 +16,10 @@ use self::fleet::{DEVELOPMENT, Fleet, LONG_LIMIT, PRODUCTION, STAGING};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
 use crate::harness::lab::{Lab, text};
-use crate::harness::mirror::eventually;
-use crate::harness::process;
 use crate::harness::scenarios::{runner, upgrades};
 use crate::harness::servers::minio::Minio;
 use crate::harness::tally::Tally;
+use crate::harness::wait::{self, eventually};
 
 const CLUSTER: &str = "kafkacluster/main";
 const TOPIC: &str = "kafkatopic/orders";
@@ -189,7 +188,7 @@ fn revoke_intern(fleet: &Fleet, environment: &Environment) -> Result<()> {
 fn delete_namespace(lab: &Lab) -> Result<()> {
     let namespace = format!("namespace/{}", lab.namespace);
     lab.kubectl(&["delete", &namespace, "--wait=false"])?;
-    process::wait_for_slowly("the namespace and its volumes to be deleted", LONG_LIMIT, || {
+    wait::until_slowly("the namespace and its volumes to be deleted", LONG_LIMIT, || {
         let is_own = |volume: &Value| text(volume, "/spec/claimRef/namespace") == lab.namespace;
         let has_volumes = lab.get_list("pv", "")?.iter().any(is_own);
         Ok((lab.find(&namespace)?.is_none() && !has_volumes).then_some(()))

@@ -12,12 +12,11 @@ mod policies;
 mod resources;
 mod stuck;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use serde_json::Value;
 
 use crate::harness::context::Context;
-use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process;
+use crate::harness::lab::{Lab, text};
 use crate::harness::scenarios::runner::{self, INSTALL, scenario};
 use crate::harness::tally::Tally;
 
@@ -75,15 +74,9 @@ fn file(lab: &Lab, manifest: &str) -> Result<String> {
     Ok(path.display().to_string())
 }
 
-/// Waits until an object satisfies `holds`, and returns it.
-fn wait_until(lab: &Lab, object: &str, what: &str, holds: impl Fn(&Value) -> bool) -> Result<Value> {
-    process::wait_for_slowly(&format!("{object} {what}"), LIMIT, || Ok(lab.find(object)?.filter(&holds)))
-        .with_context(|| format!("{}{}", lab.get(object).unwrap_or_default(), lab.describe()))
-}
-
 /// Waits until the `Ready` condition of a resource's current generation has this reason.
 fn wait_reason(lab: &Lab, resource: &str, reason: &str) -> Result<Value> {
-    wait_until(lab, resource, &format!("to report {reason}"), |found| {
+    lab.wait_until(resource, &format!("to report {reason}"), |found| {
         found["status"]["observedGeneration"] == found["metadata"]["generation"]
             && text(found, "/status/conditions/0/reason") == reason
     })
@@ -91,10 +84,7 @@ fn wait_reason(lab: &Lab, resource: &str, reason: &str) -> Result<Value> {
 
 /// Applies the objects in the file `path` client-side and server-side. The second apply of each kind must change nothing.
 fn apply_twice(lab: &Lab, path: &str) -> Result<()> {
-    let kubectl = |arguments: &[&str]| -> Result<String> {
-        let all = [&["-n", lab.namespace.as_str()], arguments, &["-f", path]].concat();
-        Ok(lab.kubernetes.kubectl(&all)?.success(&format!("kubectl {}", arguments.join(" ")))?.stdout)
-    };
+    let kubectl = |arguments: &[&str]| lab.kubectl(&[arguments, &["-f", path]].concat());
 
     // A controller may write a status meanwhile, so a new resourceVersion counts only if the status is the same.
     let objects = || -> Result<Vec<Value>> {

@@ -18,10 +18,10 @@ use crate::harness::context::Context;
 use crate::harness::lab::{LIMIT, Lab, images, text};
 use crate::harness::monitoring::alerts;
 use crate::harness::monitoring::prometheus::Prometheus;
-use crate::harness::process;
 use crate::harness::scenarios::runner::{self, INSTALL, Scenario, scenario};
 use crate::harness::servers::web::WebServer;
 use crate::harness::tally::Tally;
+use crate::harness::wait;
 
 /// Not the operator's namespace, so that a confusion of the two shows.
 const SHOP: &str = "shop";
@@ -173,7 +173,7 @@ fn produce(lab: &Lab) -> Result<()> {
 /// Polls until `find` returns no problem. After the deadline, fails with the last ones.
 fn wait_for_none(what: &str, mut find: impl FnMut() -> Result<Vec<String>>) -> Result<()> {
     let mut problems = Vec::new();
-    let waited = process::wait_for_slowly(what, LIMIT, || {
+    let waited = wait::until_slowly(what, LIMIT, || {
         problems = find()?;
         Ok(problems.is_empty().then_some(()))
     });

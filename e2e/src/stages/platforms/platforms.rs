@@ -14,9 +14,9 @@ use self::client::Client;
 use crate::harness::context::Context;
 use crate::harness::kubernetes::NetworkOptions;
 use crate::harness::lab::{Lab, NAMESPACE, images, text};
-use crate::harness::mirror::eventually;
 use crate::harness::scenarios::runner::{self, INSTALL, Scenario, scenario};
 use crate::harness::tally::Tally;
+use crate::harness::wait::eventually;
 
 const SCENARIOS: &[Scenario] = &[
     INSTALL,

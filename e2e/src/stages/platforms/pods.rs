@@ -1,11 +1,10 @@
 //! The stage `pods`: pod templates, quotas, limit ranges and the admission rules of OpenShift.
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
 use crate::harness::context::Context;
-use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process;
+use crate::harness::lab::{Lab, text};
 use crate::harness::scenarios::runner::{self, INSTALL, scenario};
 use crate::harness::tally::Tally;
 
@@ -45,28 +44,20 @@ fn cluster(name: &str, pool: &str, spec: &str) -> String {
     )
 }
 
-/// Waits until an object exists and satisfies `holds`.
-fn wait(lab: &Lab, object: &str, what: &str, holds: impl Fn(&Value) -> bool) -> Result<Value> {
-    process::wait_for_slowly(&format!("{object}: {what}"), LIMIT, || {
-        Ok(lab.find(object)?.filter(|found| holds(found)))
-    })
-    .with_context(|| lab.describe())
-}
-
 fn wait_stalled(lab: &Lab, words: &str) -> Result<()> {
     let is_stalled = |one: &Value| one["type"] == "Stalled" && text(one, "/message").contains(words);
     let holds = |cluster: &Value| {
         cluster["status"]["conditions"].as_array().is_some_and(|all| all.iter().any(is_stalled))
     };
-    wait(lab, CLUSTER, words, holds).map(drop)
+    lab.wait_until(CLUSTER, words, holds).map(drop)
 }
 
 /// Waits until the pod has replaced `before`, and Kubernetes counts its StatefulSet as rolled out. Returns the pod.
 fn rolled_out(lab: &Lab, before: &Value) -> Result<Value> {
-    wait(lab, POD, "replaced", |pod| pod["metadata"]["uid"] != before["metadata"]["uid"])?;
+    lab.wait_until(POD, "replaced", |pod| pod["metadata"]["uid"] != before["metadata"]["uid"])?;
     lab.wait_ready(POD)?;
     lab.wait_ready(CLUSTER)?;
-    wait(lab, "statefulset/c-nodes", "rolled out", |set| {
+    lab.wait_until("statefulset/c-nodes", "rolled out", |set| {
         let status = &set["status"];
         status["observedGeneration"] == set["metadata"]["generation"]
             && status["currentRevision"] == status["updateRevision"]
@@ -103,8 +94,9 @@ fn templates(lab: &Lab) -> Result<()> {
     is_unchanged(lab, &first)?;
 
     lab.apply(&cluster("c", "template: {spec: {nodeSelector: {missing: label}}}", ""))?;
-    let pending =
-        wait(lab, POD, "unschedulable", |pod| pod["status"]["conditions"][0]["reason"] == "Unschedulable")?;
+    let pending = lab.wait_until(POD, "unschedulable", |pod| {
+        pod["status"]["conditions"][0]["reason"] == "Unschedulable"
+    })?;
     let template = "template: {metadata: {labels: {team: data}}, spec: {terminationGracePeriodSeconds: 30, \
         tolerations: [{key: dedicated, operator: Exists}], volumes: [{name: tmp, emptyDir: {}}], \
         initContainers: [{name: hello, image: IMAGE, command: [ottla, --version], \
@@ -120,21 +112,21 @@ fn templates(lab: &Lab) -> Result<()> {
     write_and_read(lab, 2)?;
     let labelled = [POD, CLAIM, "service/c-bootstrap", "service/c-external-0", "serviceaccount/c"];
     for object in labelled {
-        wait(lab, object, "labelled", |object| object["metadata"]["labels"]["team"] == "data")?;
+        lab.wait_until(object, "labelled", |object| object["metadata"]["labels"]["team"] == "data")?;
     }
 
     lab.apply(&cluster("c", "", ""))?;
     let pod = rolled_out(lab, &pod)?;
     ensure!(pod["spec"]["initContainers"][0]["name"] == "agent", "{pod}");
     for object in labelled {
-        wait(lab, object, "not labelled", |object| object["metadata"]["labels"]["team"].is_null())?;
+        lab.wait_until(object, "not labelled", |object| object["metadata"]["labels"]["team"].is_null())?;
     }
     write_and_read(lab, 3)
 }
 
 fn apply_quota(lab: &Lab) -> Result<()> {
     lab.apply(QUOTA)?;
-    wait(lab, "resourcequota/q", "counted", |quota| quota["status"]["used"].is_object()).map(drop)
+    lab.wait_until("resourcequota/q", "counted", |quota| quota["status"]["used"].is_object()).map(drop)
 }
 
 fn defaults(lab: &Lab) -> Result<()> {
@@ -146,7 +138,7 @@ fn defaults(lab: &Lab) -> Result<()> {
     lab.wait_ready(CLUSTER)?;
     lab.wait_ready("kafkacluster/d")?;
     let workers =
-        wait(lab, "deployment/l-mirror", "ready", |workers| workers["status"]["readyReplicas"] == 1)?;
+        lab.wait_until("deployment/l-mirror", "ready", |workers| workers["status"]["readyReplicas"] == 1)?;
     ensure!(text(&workers, "/spec/template/metadata/labels/team") == "data", "{workers}");
 
     // Admission checks the operator's pod without starting a second operator.
@@ -187,9 +179,11 @@ fn assigned_user(lab: &Lab) -> Result<()> {
     lab.kubectl(&["annotate", "namespace", &lab.namespace, &range])?;
     lab.kubectl(&["annotate", CLUSTER, "example.com/reconcile=1"])?;
     for object in owned {
-        wait(lab, object, "owned again", |object| object["metadata"]["ownerReferences"][0]["name"] == "c")?;
+        lab.wait_until(object, "owned again", |object| {
+            object["metadata"]["ownerReferences"][0]["name"] == "c"
+        })?;
     }
-    wait(lab, "statefulset/c-nodes", "without fixed IDs", |set| {
+    lab.wait_until("statefulset/c-nodes", "without fixed IDs", |set| {
         let security = &set["spec"]["template"]["spec"]["securityContext"];
         ["runAsUser", "runAsGroup", "fsGroup"].iter().all(|field| security[field].is_null())
     })?;

@@ -127,7 +127,7 @@ fn tarball(context: &Context) -> Result<PathBuf> {
     let directory = context.scratch("tarball")?;
     fs::create_dir(directory.join("release"))?;
     std::os::unix::fs::symlink(context.cli()?, directory.join("release/ottla"))?;
-    std::os::unix::fs::symlink(kubernetes::kubectl(context)?, directory.join("release/kubectl"))?;
+    std::os::unix::fs::symlink(kubernetes::kubectl_program(context)?, directory.join("release/kubectl"))?;
 
     shell(&directory, "tar -czf release.tar.gz release")?;
     Ok(directory.join("release.tar.gz"))

@@ -16,9 +16,10 @@ use crate::harness::broker::certificates::Certificates;
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::host::usage;
+use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Process};
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::timing;
+use crate::harness::{timing, wait};
 
 const LIMIT: Duration = Duration::from_secs(120);
 const CLUSTER: &str = "b3R0bGEtZTJlLWNsdXN0ZQ";
@@ -155,7 +156,7 @@ impl Pod {
     fn start_agent_until(&self, context: &Context, expected: u16) -> Result<Process> {
         let log = context.scratch("agent")?.join("log");
         let mut agent = Process::spawn("ottla-agent", &mut self.agent(context)?, &log)?;
-        process::wait_for("the agent", LIMIT, || {
+        wait::until("the agent", LIMIT, || {
             if let Some(status) = agent.status()? {
                 bail!("the agent exited ({status}): {}", std::fs::read_to_string(&log)?);
             }
@@ -174,7 +175,7 @@ impl Pod {
 
     fn wait_ready(&self, is_ready: bool) -> Result<()> {
         let expected = if is_ready { 200 } else { 503 };
-        process::wait_for("the pod's readiness to change", LIMIT, || {
+        wait::until("the pod's readiness to change", LIMIT, || {
             Ok((self.request("GET /readyz")?.0 == expected).then_some(()))
         })
     }
@@ -200,11 +201,8 @@ impl Pod {
 
     /// Runs `ottla` as an external client, at the advertised address.
     fn ottla(&self, context: &Context, arguments: &[&str], input: &str) -> Result<String> {
-        let mut command = Command::new(context.cli()?);
-        command.args(arguments).env("OTTLA_BOOTSTRAP", format!("127.0.0.1:{}", self.listener.number()));
-        let name = arguments.join(" ");
-        let output = process::run_with_input(&name, &mut command, process::input(input)?, LIMIT)?;
-        Ok(output.success(&name)?.stdout)
+        let address = format!("127.0.0.1:{}", self.listener.number());
+        Ok(Ottla::new(context)?.args(arguments).bootstrap_variable(&address).input(input).run()?.stdout)
     }
 
     fn read_back(&self, context: &Context) -> Result<()> {
@@ -260,7 +258,7 @@ fn lifecycle(context: &Context, checks: &mut Checks) -> Result<()> {
     let (status, _) = broker.stop(LIMIT)?;
     checks.that("the broker stops", status.success(), status);
     // A kubelet does not restart a container within milliseconds.
-    process::wait_for("the agent to detect that the broker exited", LIMIT, || {
+    wait::until("the agent to detect that the broker exited", LIMIT, || {
         Ok(pod.request("GET /readyz")?.1.contains("does not respond").then_some(()))
     })?;
     let mut broker = pod.start_broker(context).context("a broker whose container alone was stopped")?;
@@ -347,7 +345,7 @@ fn waits_for_rack(context: &Context) -> Result<()> {
     ensure!(!pod.properties().exists() && !pod.data().exists(), "the agent did not wait for the rack");
 
     std::fs::write(&rack_file, "b12")?;
-    process::wait_for("the agent to continue", LIMIT, || {
+    wait::until("the agent to continue", LIMIT, || {
         Ok(pod.request("GET /startupz").ok().filter(|(status, _)| *status == 200).map(drop))
     })?;
     let properties = std::fs::read_to_string(pod.properties())?;
@@ -510,12 +508,12 @@ fn refuse(context: &Context, refusal: &RefusalCase) -> Result<()> {
 }
 
 fn format(context: &Context, pod: &Pod, cluster_id: &str, node_id: i32) -> Result<()> {
-    let mut ottla = Command::new(context.cli()?);
-    ottla
+    Ottla::new(context)?
         .args(["storage", "format", "--standalone", "--cluster-id", cluster_id, "--log-dir"])
-        .arg(pod.data());
-    ottla.args(["--node-id", &node_id.to_string()]);
-    process::run("storage format", &mut ottla, LIMIT)?.success("storage format").map(drop)
+        .arg(pod.data())
+        .args(["--node-id", &node_id.to_string()])
+        .run()
+        .map(drop)
 }
 
 fn modified(path: &Path) -> Result<SystemTime> {

@@ -10,8 +10,8 @@ use serde_json::Value;
 use crate::harness::clients::probe::Probe;
 use crate::harness::context::Context;
 use crate::harness::ottla::up::Up;
-use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(60);
 const PARTITION_COUNT: i32 = 9;
@@ -20,7 +20,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let dir = context.scratch("balancing")?;
     let up = Up::start(context, &context.root().join("examples/three-brokers.yaml"), &dir.join("up"))?;
-    let ottla = |words: &str, input: &str| up.ottla(context, &Vec::from_iter(words.split(' ')), input);
+    let ottla = |words: &str, input: &str| up.ottla(&Vec::from_iter(words.split(' ')), input);
     // Each broker leads as many partitions.
     for (topic, replicas) in [("busy", "0:1:2"), ("quiet", "1:2:0"), ("idle", "2:0:1")] {
         ottla(
@@ -50,15 +50,15 @@ pub fn run(context: &Context) -> Result<Tally> {
             let words =
                 ["reassign", "plan", "--all-topics", "--traffic", "2s", "-o", "json", "--save", &file];
             let up = &up;
-            let planning = scope.spawn(move || up.ottla(context, &words, ""));
+            let planning = scope.spawn(move || up.ottla(&words, ""));
             while !planning.is_finished() {
                 read(&mut brokers, partitions)?;
             }
             planning.join().expect("no panic")
         })?;
         check_plan(&serde_json::from_str(&planned.stdout)?, reason)?;
-        up.ottla(context, &["reassign", "execute", &file, "--wait", "--elect"], "")?;
-        process::wait_for("each broker to serve a third of the traffic", LIMIT, || {
+        up.ottla(&["reassign", "execute", &file, "--wait", "--elect"], "")?;
+        wait::until("each broker to serve a third of the traffic", LIMIT, || {
             let mut served = read(&mut brokers, partitions)?;
             Ok(served.iter().all(|it| it.len() * 3 == partitions.len()).then(|| served.remove(0)))
         })

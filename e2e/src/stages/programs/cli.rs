@@ -1,9 +1,7 @@
 //! The stage `cli`: runs `ottla` against one broker (`e2e/cli/steps.yaml`), a broker with unusual settings
 //! (`special.yaml`), and three brokers (`cluster.yaml`).
 
-use std::fs::File;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -11,11 +9,12 @@ use rustix::process::Signal;
 
 use crate::harness::broker::Broker;
 use crate::harness::context::Context;
-use crate::harness::ottla::step::{command, run_step_with};
 use crate::harness::ottla::up::Up;
-use crate::harness::process::{self, Process};
+use crate::harness::ottla::{Ottla, step};
+use crate::harness::process::Process;
 use crate::harness::steps::Step;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -75,10 +74,10 @@ fn cluster(context: &Context, up: &Up, dir: &Path, checks: &mut Checks) -> Resul
     };
 
     let unhealthy = |option: &str, exit: i32| {
-        process::wait_for(&format!("exit code {exit} of {option}"), LIMIT, || {
-            let mut ottla = Command::new(context.cli()?);
-            ottla.args(["topics", "describe", option]).env("OTTLA_BOOTSTRAP", &bootstrap);
-            Ok((process::run(option, &mut ottla, LIMIT)?.status.code() == Some(exit)).then_some(()))
+        wait::until(&format!("exit code {exit} of {option}"), LIMIT, || {
+            let describe = Ottla::new(context)?.args(["topics", "describe", option]);
+            let output = describe.bootstrap_variable(&bootstrap).output()?;
+            Ok((output.status.code() == Some(exit)).then_some(()))
         })
     };
 
@@ -103,37 +102,27 @@ fn cluster(context: &Context, up: &Up, dir: &Path, checks: &mut Checks) -> Resul
 }
 
 fn run_step(context: &Context, bootstrap: &str, dir: &Path, step: &Step) -> Result<()> {
-    run_step_with(context, &mut command(context, bootstrap)?, dir, step)
+    step::run(step::command(context, bootstrap)?, dir, step)
 }
 
 /// A consumer that gets `signal` must commit everything that it printed and leave its group before it exits.
 fn leaves_group(context: &Context, broker: &Broker, group: &str, signal: Signal) -> Result<()> {
     let bootstrap = broker.bootstrap();
-    let ottla = |arguments: &[&str]| -> Result<Command> {
-        let mut command = Command::new(context.cli()?);
-        command.args(arguments).env("OTTLA_BOOTSTRAP", &bootstrap);
-        Ok(command)
+    let ottla = |arguments: &[&str]| -> Result<Ottla> {
+        Ok(Ottla::new(context)?.args(arguments).bootstrap_variable(&bootstrap))
     };
 
+    ottla(&["produce", group, "--partition", "0"])?.input("one\ntwo\n").run()?;
+
     let log = context.scratch("leaves")?.join("log");
-    let input = log.with_file_name("input");
-    std::fs::write(&input, "one\ntwo\n")?;
-
-    let mut produce = ottla(&["produce", group, "--partition", "0"])?;
-    process::run_with_input("produce", &mut produce, File::open(&input)?.into(), LIMIT)?
-        .success("produce")?;
-
     let consume = ["consume", group, "--from-beginning", "--group", group];
-    let mut member = Process::spawn("consume", &mut ottla(&consume)?, &log)?;
-    process::wait_for("the records", LIMIT, || {
-        Ok(std::fs::read_to_string(&log)?.contains("two").then_some(()))
-    })?;
+    let mut member = Process::spawn("consume", &mut ottla(&consume)?.into_command(), &log)?;
+    wait::until("the records", LIMIT, || Ok(std::fs::read_to_string(&log)?.contains("two").then_some(())))?;
     member.signal(signal)?;
 
     let status = member.wait(LIMIT)?;
     ensure!(status.success(), "the process exited with {status}: {}", std::fs::read_to_string(&log)?);
-    let described = process::run("groups", &mut ottla(&["groups", "describe", group, "-o", "json"])?, LIMIT)?
-        .success("groups describe")?;
+    let described = ottla(&["groups", "describe", group, "-o", "json"])?.run()?;
     let json: serde_json::Value = serde_json::from_str(&described.stdout)?;
     let found = &json["items"][0];
     ensure!(found["state"] == "Empty" && found["lag"] == 0, "the group is {found}");

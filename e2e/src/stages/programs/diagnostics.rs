@@ -3,7 +3,6 @@
 use std::fs;
 use std::io::Write;
 use std::path::PathBuf;
-use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
@@ -11,10 +10,12 @@ use rustix::process::Signal;
 use serde_json::Value;
 
 use crate::harness::context::Context;
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::report::{MARK, Report};
 use crate::harness::ottla::up::Up;
-use crate::harness::process::{self, Output, Process};
+use crate::harness::process::{Output, Process};
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -107,13 +108,16 @@ pub fn run(context: &Context) -> Result<Tally> {
     append(site.main().join("users/shop/client.properties"), "\nclient.id=till\\u001b[2J\n")?;
     let _consumer = Process::spawn(
         "consumer",
-        &mut site.command("shop", "consume orders --from-beginning")?,
+        &mut site.command("shop", "consume orders --from-beginning")?.into_command(),
         &dir.join("read"),
     )?;
-    let (_producer, mut input, _output) =
-        Process::spawn_piped("producer", &mut site.command("shop", "produce orders")?, &dir.join("log"))?;
+    let (_producer, mut input, _output) = Process::spawn_piped(
+        "producer",
+        &mut site.command("shop", "produce orders")?.into_command(),
+        &dir.join("log"),
+    )?;
     writeln!(input, "{MARK}-record")?;
-    process::wait_for("the record", LIMIT, || {
+    wait::until("the record", LIMIT, || {
         Ok(fs::read_to_string(dir.join("read"))?.contains(MARK).then_some(()))
     })?;
 
@@ -141,7 +145,7 @@ fn attributes(site: &Site) -> Result<()> {
     ];
     for (subject, resource) in expected {
         let actor = format!("\"app_name\":\"ottla-up {resource}\"");
-        process::wait_for(&format!("an event with {subject} and {actor}"), LIMIT, || {
+        wait::until(&format!("an event with {subject} and {actor}"), LIMIT, || {
             let logs = ["node-0", "node-1", "node-2", ""]
                 .map(|dir| fs::read_to_string(site.main().join(dir).join("audit.log")));
             let mut events = logs.iter().flatten().flat_map(|log| log.lines());
@@ -184,10 +188,10 @@ fn needs_permissions(site: &Site) -> Result<()> {
 }
 
 fn before_promotion(site: &Site, up: &Up) -> Result<()> {
-    let mut status = Command::new(site.context.cli()?);
-    status.args(["mirror", "status", "-b", &up.text("/clusters/1/bootstrap")?]);
-    process::wait_for_slowly("the status to name the client, and not the worker", LIMIT, || {
-        let text = process::run("ottla mirror status", &mut status, LIMIT)?.stdout;
+    let bootstrap = up.text("/clusters/1/bootstrap")?;
+    wait::until_slowly("the status to name the client, and not the worker", LIMIT, || {
+        let status = Ottla::new(site.context)?.words("mirror status").bootstrap_server(&bootstrap);
+        let text = status.output()?.stdout;
         Ok((text.contains("used by 1 connected client: User:shop") && text.contains("wrote")).then_some(()))
     })
 }
@@ -216,7 +220,7 @@ fn deletes(site: &Site) -> Result<()> {
 fn silent_broker(site: &Site, up: &Up) -> Result<()> {
     let broker = up.child("/nodes/2")?;
     broker.signal(Signal::STOP)?;
-    let listed = process::wait_for("a list without broker 2", LIMIT, || {
+    let listed = wait::until("a list without broker 2", LIMIT, || {
         Ok(site
             .shows(
                 "admin",
@@ -251,7 +255,7 @@ fn reports_directory(site: &Site) -> Result<()> {
 }
 
 fn reports_brokers(site: &Site) -> Result<()> {
-    let report = Report::collect(site.context, &mut site.command("shop", "report")?)?;
+    let report = Report::collect(site.context, &mut site.command("shop", "report")?.into_command())?;
     report.has("kafka/topics.json", "orders")?;
     report.explains("broker-0", "CLUSTER_AUTHORIZATION_FAILED")?;
     report.explains("logs and metrics", "--namespace")
@@ -273,16 +277,14 @@ impl Site<'_> {
         self.data.join("clusters/main")
     }
 
-    fn command(&self, user: &str, line: &str) -> Result<Command> {
-        let mut command = Command::new(self.context.cli()?);
-        command.args(line.split(' ')).env_remove("OTTLA_BOOTSTRAP");
-        command.arg("--command-config").arg(self.main().join("users").join(user).join("client.properties"));
-        Ok(command)
+    fn command(&self, user: &str, line: &str) -> Result<Ottla> {
+        let properties = self.main().join("users").join(user).join("client.properties");
+        Ok(Ottla::new(self.context)?.words(line).env_remove("OTTLA_BOOTSTRAP").command_config(properties))
     }
 
     /// Runs `ottla`, and checks its exit code and that it prints these texts and no escape sequence.
     fn shows(&self, user: &str, line: &str, exit: i32, expected: &[&str]) -> Result<Output> {
-        let output = process::run(line, &mut self.command(user, line)?, LIMIT)?;
+        let output = self.command(user, line)?.output()?;
         let text = output.text();
         ensure!(output.status.code() == Some(exit), "{line}: {}: {text}", output.status);
         ensure!(
@@ -293,9 +295,7 @@ impl Site<'_> {
     }
 
     fn report_directory(&self) -> Result<Report> {
-        Report::collect(
-            self.context,
-            Command::new(self.context.cli()?).args(["report", "--data-dir"]).arg(&self.data),
-        )
+        let report = Ottla::new(self.context)?.words("report --data-dir").arg(&self.data);
+        Report::collect(self.context, &mut report.into_command())
     }
 }

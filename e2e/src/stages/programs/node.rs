@@ -12,7 +12,7 @@ use crate::harness::clients::batch;
 use crate::harness::clients::http::get;
 use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::{process, timing};
+use crate::harness::{process, timing, wait};
 
 const TOPIC: &str = "life";
 /// The deadline of every wait.
@@ -202,7 +202,7 @@ fn survives_kill(context: &Context) -> Result<()> {
     let before = probe.fetch_all(TOPIC, 0, 0)?;
     let broker = broker.kill()?.start(context, kind).context("the restart after the kill failed")?;
     let mut probe = broker.probe()?;
-    let after = process::wait_for("the high watermark", LIMIT, || {
+    let after = wait::until("the high watermark", LIMIT, || {
         let end = probe.list_offset(TOPIC, 0, -1)?;
         if end < offsets.len() as i64 { Ok(None) } else { probe.fetch_all(TOPIC, 0, 0).map(Some) }
     })?;

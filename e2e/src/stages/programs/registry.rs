@@ -29,11 +29,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     let up = Up::start(context, &example, &dir.join("plain"))?;
     let url = up.text("/schemaRegistry/url")?;
     for step in &Step::read(&suite.sources.join("cli.yaml"))? {
-        let mut ottla = step::command(context, &up.text("/bootstrap")?)?;
-        checks.check(
-            &step.name,
-            step::run_step_with(context, ottla.env("OTTLA_SCHEMA_REGISTRY", &url), &dir, step),
-        );
+        let ottla = step::command(context, &up.text("/bootstrap")?)?;
+        checks.check(&step.name, step::run(ottla.env("OTTLA_SCHEMA_REGISTRY", &url), &dir, step));
     }
 
     checks.check("the serializers of confluent-kafka", suite.pytest(&up, "test_serializers.py"));

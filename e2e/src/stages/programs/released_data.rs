@@ -4,7 +4,6 @@
 use std::fs;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -14,10 +13,11 @@ use serde_json::Value;
 
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
-use crate::harness::mirror::eventually;
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::up::Up;
 use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::{self, eventually};
 
 /// The stored voter set names these ports, so the samples cannot run on others.
 const PORTS: [RangeInclusive<u16>; 3] = [24_092..=24_114, 26_092..=26_114, 26_192..=26_194];
@@ -41,7 +41,7 @@ struct Expected {
 pub fn run(context: &Context) -> Result<Tally> {
     context.broker()?; // beside `ottla`, where `up` finds it
     let reserve = || Ok(PORTS.into_iter().flatten().map(Port::try_reserve).collect::<Option<Vec<Port>>>());
-    let _ports = process::wait_for_slowly(&format!("the ports {PORTS:?} to be free"), LIMIT, reserve)?;
+    let _ports = wait::until_slowly(&format!("the ports {PORTS:?} to be free"), LIMIT, reserve)?;
     let mut checks = Checks::new();
     for archive in entries(&context.root().join("e2e/released"))? {
         if archive.extension().is_none_or(|extension| extension != "gz") {
@@ -68,10 +68,9 @@ fn released_pin(archive: &Path) -> &'static str {
 }
 
 fn start(context: &Context, sample: &Path) -> Result<Up> {
-    let mut command = Command::new(context.cli()?);
-    command.current_dir(sample).args(["up", "-f", "cluster.yaml", "--data-dir", "data"]);
-    let up = Up::spawn(context, &mut command)?;
-    up.wait_until_in_sync(context)?;
+    let start = Ottla::new(context)?.current_dir(sample).words("up -f cluster.yaml --data-dir data");
+    let up = Up::spawn(context, &mut start.into_command())?;
+    up.wait_until_in_sync()?;
     Ok(up)
 }
 
@@ -80,9 +79,7 @@ fn read_back(context: &Context, sample: &Path, pin: &str) -> Result<()> {
     ensure!(!expected.is_empty(), "{EXPECTED} has no command");
     let check = |Expected { command, output, .. }: &Expected| {
         let name = command.join(" ");
-        let mut ottla = Command::new(context.cli()?);
-        let printed =
-            process::run(&name, ottla.current_dir(sample).args(command), LIMIT)?.success(&name)?.stdout;
+        let printed = Ottla::new(context)?.current_dir(sample).args(command).run()?.stdout;
         let actual = if output.is_array() { records(&printed)? } else { serde_json::from_str(&printed)? };
         compare(output, &actual).context(name)
     };
@@ -100,20 +97,18 @@ fn read_back(context: &Context, sample: &Path, pin: &str) -> Result<()> {
     let up = start(context, sample)?;
     expected.iter().filter(|it| !it.offline).try_for_each(check)?;
     if buckets.exists() {
-        up.ottla(context, &["features", "upgrade", "ottla.remote.version=2"], "")?;
-        eventually("an immutable point", || {
-            up.ottla(context, &["backups", "create", "--pin", "upgraded"], "")
-        })?;
+        up.ottla(&["features", "upgrade", "ottla.remote.version=2"], "")?;
+        eventually("an immutable point", || up.ottla(&["backups", "create", "--pin", "upgraded"], ""))?;
         restore(context, &buckets, &expected, &["--point", "pin:upgraded", "--exact"])
             .context("the upgraded bucket")?;
     }
 
-    up.ottla(context, &["produce", "events"], "new\n").context("the cluster takes no new records")?;
+    up.ottla(&["produce", "events"], "new\n").context("the cluster takes no new records")?;
     let copy =
         ["consume", "events", "--from-beginning", "--exit-at-end", "-b", &up.text("/clusters/1/bootstrap")?];
     eventually("the link to continue", || {
         ensure!(
-            up.ottla(context, &copy, "")?.stdout.lines().any(|line| line == "new"),
+            up.ottla(&copy, "")?.stdout.lines().any(|line| line == "new"),
             "the new record is not copied"
         );
         Ok(())
@@ -124,13 +119,9 @@ fn read_back(context: &Context, sample: &Path, pin: &str) -> Result<()> {
 /// Restores a new cluster from the sample's bucket alone, and compares the records of its topics without compaction.
 fn restore(context: &Context, buckets: &Path, expected: &[Expected], options: &[&str]) -> Result<()> {
     let bucket = entries(buckets)?.pop().context("the sample has no bucket")?;
-    let mut command = Command::new(context.cli()?);
-    command
-        .current_dir(context.scratch("restored")?)
-        .args(["up", "--free-ports", "--restore"])
-        .arg(bucket)
-        .args(options);
-    let up = Up::spawn(context, &mut command)?;
+    let ottla = Ottla::new(context)?.current_dir(context.scratch("restored")?);
+    let start = ottla.words("up --free-ports --restore").arg(bucket).args(options);
+    let up = Up::spawn(context, &mut start.into_command())?;
 
     for topic in ["events", "ledger", "archive"] {
         let consume =
@@ -138,7 +129,7 @@ fn restore(context: &Context, buckets: &Path, expected: &[Expected], options: &[
         let stored = expected.iter().find(|it| it.command.iter().take(2).eq(&consume[..2]));
         let stored = stored.with_context(|| format!("{EXPECTED} lacks the records of {topic}"))?;
 
-        let actual = records(&up.ottla(context, &consume, "")?.stdout)?;
+        let actual = records(&up.ottla(&consume, "")?.stdout)?;
         compare(&stored.output, &actual).with_context(|| format!("topic {topic}"))?;
     }
     up.stop(Signal::INT)
@@ -164,16 +155,16 @@ fn read_back_first(context: &Context, sample: &Path) -> Result<()> {
             continue;
         };
         let consume = ["consume", topic, "--from-beginning", "--exit-at-end", "-o", "jsonl"];
-        let actual = records(&up.ottla(context, &consume, "")?.stdout)?;
+        let actual = records(&up.ottla(&consume, "")?.stdout)?;
         compare(&records(&fs::read_to_string(&file)?)?, &actual).with_context(|| format!("topic {topic}"))?;
         topics.push(topic.to_owned());
     }
-    let group = up.ottla(context, &["groups", "describe", "readers", "-o", "json"], "")?.stdout;
+    let group = up.ottla(&["groups", "describe", "readers", "-o", "json"], "")?.stdout;
     let expected = serde_json::from_slice(&fs::read(sample.join("expected-group.json"))?)?;
     compare(&expected, &serde_json::from_str(&group)?).context("group readers")?;
 
     let topic = topics.first().context("the sample has no expected-TOPIC.jsonl")?;
-    up.ottla(context, &["produce", topic], "new\n").context("the cluster takes no new records")?;
+    up.ottla(&["produce", topic], "new\n").context("the cluster takes no new records")?;
     up.stop(Signal::INT)
 }
 

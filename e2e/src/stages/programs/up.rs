@@ -6,7 +6,6 @@ mod policies;
 use std::net::{SocketAddr, TcpListener};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -15,9 +14,11 @@ use rustix::process::Signal;
 use crate::harness::clients::probe::Probe;
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::up::{Up, up};
 use crate::harness::process::{self, Output};
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -56,7 +57,7 @@ fn survives_restarts(context: &Context) -> Result<()> {
 
     let first = Up::start(context, &file, &data)?;
     let cluster = first.text("/clusterId")?;
-    first.ottla(context, &["produce", "greetings"], "one\ntwo\nthree\n")?;
+    first.ottla(&["produce", "greetings"], "one\ntwo\nthree\n")?;
     let second = process::run("up", &mut up(context, &file, &data)?, LIMIT)?;
     expect(&second, "another 'ottla up' is using ")?;
     first.stop(Signal::INT)?;
@@ -66,8 +67,7 @@ fn survives_restarts(context: &Context) -> Result<()> {
         let again = Up::start(context, &file, &data)?;
         ensure!(again.text("/clusterId")? == cluster, "the cluster id changed");
         let consume = ["consume", "greetings", "--from-beginning", "--exit-at-end"];
-        let mut read: Vec<String> =
-            again.ottla(context, &consume, "")?.stdout.lines().map(str::to_owned).collect();
+        let mut read: Vec<String> = again.ottla(&consume, "")?.stdout.lines().map(str::to_owned).collect();
         read.sort();
         ensure!(read == ["one", "three", "two"], "read back: {read:?}");
         again.stop(signal)?;
@@ -89,18 +89,18 @@ fn recovers_with(context: &Context, example: &str, broker: usize) -> Result<()> 
     let data = context.scratch("heals")?.join("data");
     let file = context.root().join("examples").join(example);
     let three = Up::start(context, &file, &data)?;
-    three.ottla(context, &["produce", "orders"], "one\ntwo\n")?;
+    three.ottla(&["produce", "orders"], "one\ntwo\n")?;
     three.kill(broker)?;
-    three.ottla(context, &["produce", "orders"], "three\nfour\n")?;
-    three.wait_until_in_sync(context)?;
+    three.ottla(&["produce", "orders"], "three\nfour\n")?;
+    three.wait_until_in_sync()?;
     let consume = ["consume", "orders", "--from-beginning", "--exit-at-end"];
-    let read = three.ottla(context, &consume, "")?.stdout.lines().count();
+    let read = three.ottla(&consume, "")?.stdout.lines().count();
     ensure!(read == 4, "{read} records were read back");
     three.stop(Signal::INT)?;
 
     let moved = Up::start(context, &file, &data)?;
-    moved.ottla(context, &["produce", "orders"], "five\n")?;
-    let read = moved.ottla(context, &consume, "")?.stdout.lines().count();
+    moved.ottla(&["produce", "orders"], "five\n")?;
+    let read = moved.ottla(&consume, "")?.stdout.lines().count();
     ensure!(read == 5, "{read} records were read back after the second start");
     moved.stop(Signal::INT)
 }
@@ -125,7 +125,7 @@ fn connections_exhausted(context: &Context) -> Result<()> {
     }
 
     up.kill(1)?;
-    up.wait_until_in_sync(context)?;
+    up.wait_until_in_sync()?;
     drop(held);
     up.stop(Signal::INT)
 }
@@ -139,9 +139,7 @@ fn secured(context: &Context) -> Result<()> {
     let up = Up::start(context, &example, &data)?;
     let [audit, shop] = [up.text("/users/0/clientProperties")?, up.text("/users/1/clientProperties")?];
     let run = |properties: &str, arguments: &[&str]| {
-        let mut command = Command::new(context.cli()?);
-        command.args(arguments).args(["--command-config", properties]);
-        process::run_with_input("ottla", &mut command, process::input("paid\n")?, LIMIT)
+        Ottla::new(context)?.args(arguments).command_config(properties).input("paid\n").output()
     };
     let consume = ["consume", "payments", "--from-beginning", "--exit-at-end"];
     run(&shop, &["produce", "payments"])?.success("produce")?;
@@ -196,7 +194,7 @@ fn follows_features(context: &Context) -> Result<()> {
     for (features, expected) in runs {
         write(features)?;
         let up = Up::start(context, &file, &data)?;
-        process::wait_for(&format!("the levels {expected:?} after features: {{{features}}}"), LIMIT, || {
+        wait::until(&format!("the levels {expected:?} after features: {{{features}}}"), LIMIT, || {
             Ok((up.coordinator_feature_levels()? == expected).then_some(()))
         })?;
         up.stop(Signal::INT)?;

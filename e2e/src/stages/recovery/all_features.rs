@@ -2,7 +2,6 @@
 //! through changes and disasters. Every acknowledged record is accounted for.
 
 use std::fs;
-use std::process::Command;
 
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
@@ -11,17 +10,17 @@ use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
 use crate::harness::lab::bucket::next_point;
 use crate::harness::lab::resources::{apply, patch};
-use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::mirror::eventually;
+use crate::harness::lab::{Lab, text};
+use crate::harness::ottla::Ottla;
 use crate::harness::packaging::{image, previous};
-use crate::harness::process;
 use crate::harness::scenarios::{runner, upgrades};
-use crate::harness::shop::commands::{as_admin, as_user, records};
+use crate::harness::shop::commands::{as_user, records};
 use crate::harness::shop::{
     self, CLUSTER, CONNECTOR, INVOICES, LINK, MAIN, ORDERS, STANDBY, Shop, Step, TICKS, accounting,
     new_features,
 };
 use crate::harness::tally::Tally;
+use crate::harness::wait::eventually;
 
 const LINK_BACK: &str = "kafkamirrorlink/back";
 
@@ -94,7 +93,7 @@ fn topic_restored(shop: &mut Shop) -> Result<()> {
     let mut spec = lab.get(&resource)?["spec"].take();
 
     lab.kubectl(&["delete", &resource])?;
-    ensure!(!as_admin(lab, MAIN, "topics list")?.contains(ORDERS), "the topic was not deleted");
+    ensure!(!lab.as_admin(MAIN, "topics list")?.contains(ORDERS), "the topic was not deleted");
 
     spec["restore"] = json!({"groups": ["shop.billing", "shop.shipping"]});
     apply(lab, "KafkaTopic", ORDERS, &spec)?;
@@ -147,13 +146,9 @@ fn on_standby(shop: &mut Shop) -> Result<()> {
 
 fn linked_back(shop: &mut Shop) -> Result<()> {
     let lab = shop.lab;
-    let mut reverse = Command::new(shop.lab.context.cli()?);
-    reverse.args(["mirror", "reverse", "-f", "-", "--name", "back"]);
-
-    let link = process::input(&lab.get(LINK)?.to_string())?;
-    lab.apply(
-        &process::run_with_input("ottla", &mut reverse, link, LIMIT)?.success("mirror reverse")?.stdout,
-    )?;
+    let link = lab.get(LINK)?.to_string();
+    let reverse = Ottla::new(lab.context)?.words("mirror reverse -f - --name back").input(&link);
+    lab.apply(&reverse.run()?.stdout)?;
 
     let topics = [ORDERS, INVOICES, TICKS];
     let recopy = wait_for_recopy(lab, LINK_BACK, &topics)?;

@@ -6,10 +6,10 @@ mod bucket;
 mod copies;
 mod deletions;
 mod faults;
-mod lab;
 mod mistakes;
 mod names;
 mod restores;
+mod site;
 mod topics;
 mod transfers;
 
@@ -23,10 +23,10 @@ use crate::harness::servers::minio::Minio;
 use crate::harness::servers::seaweedfs::SeaweedFs;
 use crate::harness::tally::{Checks, Tally};
 use bucket::Store;
-use lab::Lab;
+use site::BackupSite;
 
 /// A name, what is checked, and the check. The name is also the prefix in the store.
-type Scenario = (&'static str, &'static str, fn(&mut Lab<'_>) -> Result<()>);
+type Scenario = (&'static str, &'static str, fn(&mut BackupSite<'_>) -> Result<()>);
 
 /// A scenario on a store.
 type Run<'a> = (Store<'a>, Scenario);
@@ -135,7 +135,8 @@ fn run_in_turn(context: &Context, runs: &[Run<'_>]) -> Result<Tally> {
     let mut clients = Clients::start(context)?;
     for &(store, (name, what, scenario)) in runs {
         let started = Instant::now();
-        let outcome = Lab::new(context, &mut clients, store, name).and_then(|mut lab| scenario(&mut lab));
+        let outcome =
+            BackupSite::new(context, &mut clients, store, name).and_then(|mut site| scenario(&mut site));
         let closed = clients.call("close", "", serde_json::json!({}));
 
         println!("  {:5.1} s  {name} on {}", started.elapsed().as_secs_f64(), store.name());

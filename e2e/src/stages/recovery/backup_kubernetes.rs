@@ -7,7 +7,6 @@ mod planned_move;
 mod pruned_topic;
 mod workload;
 
-use std::process::Command;
 use std::time::Instant;
 
 use anyhow::{Context as _, Result, ensure};
@@ -17,12 +16,12 @@ use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
 use crate::harness::lab::bucket::{next_point, start_minio};
 use crate::harness::lab::resources::{apply, patch, records};
-use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::mirror::eventually;
-use crate::harness::process;
+use crate::harness::lab::{Lab, text};
+use crate::harness::ottla::Ottla;
 use crate::harness::scenarios::runner;
 use crate::harness::servers::minio::Minio;
 use crate::harness::tally::Tally;
+use crate::harness::wait::eventually;
 use manifests::{OF_TEAM, apply_all, apply_git, cluster, namespace, wait, wait_for_git};
 use workload::Workload;
 
@@ -272,8 +271,6 @@ fn logs_in(lab: &Lab, user: &str) -> Result<()> {
     let file = lab.context.scratch("user")?.join("client.properties");
     eventually("a login with the user's Secret", || {
         std::fs::write(&file, secret(lab, user, "client.properties")?)?;
-        let mut command = Command::new(lab.context.cli()?);
-        command.args(["topics", "list", "--command-config"]).arg(&file);
-        process::run("ottla", &mut command, LIMIT)?.success("ottla topics list").map(drop)
+        Ottla::new(lab.context)?.words("topics list").command_config(&file).run().map(drop)
     })
 }

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::process::Command;
 
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
@@ -16,9 +15,11 @@ use crate::harness::cluster::exactly_once::word_count::{
 };
 use crate::harness::context::Context;
 use crate::harness::mirror::worker::Worker;
-use crate::harness::mirror::{LIMIT, TARGET_CLUSTER_ID, eventually, start_broker};
-use crate::harness::process::{self, Process};
+use crate::harness::mirror::{TARGET_CLUSTER_ID, start_broker};
+use crate::harness::ottla::Ottla;
+use crate::harness::process::Process;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::{LIMIT, eventually};
 
 /// The input, the output, the repartition topic and the changelog.
 const TOPIC_COUNT: usize = 4;
@@ -94,10 +95,7 @@ impl Drill<'_> {
     }
 
     fn ottla(&self, cluster: &str, arguments: &[&str]) -> Result<String> {
-        let mut command = Command::new(self.context.cli()?);
-        Ok(process::run("ottla", command.args(arguments).args(["-b", cluster]), LIMIT)?
-            .success("ottla")?
-            .text())
+        Ok(Ottla::new(self.context)?.args(arguments).bootstrap_server(cluster).run()?.text())
     }
 
     /// The sums of the repartition topic's log starts and ends.

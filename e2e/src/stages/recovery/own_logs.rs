@@ -7,7 +7,6 @@ mod readers;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -16,11 +15,12 @@ use self::readers::Readers;
 use crate::harness::broker::{Broker, CLUSTER_ID, Kind, Volume};
 use crate::harness::clients::batch;
 use crate::harness::context::Context;
+use crate::harness::mirror::TARGET_CLUSTER_ID;
 use crate::harness::mirror::clients::Clients;
 use crate::harness::mirror::worker::{Worker, offset_preserving};
-use crate::harness::mirror::{LIMIT, TARGET_CLUSTER_ID, eventually};
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::eventually;
 
 const COPIED: &str = "copied";
 const FAILED_BACK: &str = "failed-back";
@@ -59,7 +59,8 @@ enum Route<'a> {
     Link { source: &'a Broker, target: &'a Broker },
 }
 
-struct Lab<'a> {
+/// Writes the topics, and checks that the client libraries read them back.
+struct LogChecker<'a> {
     context: &'a Context,
     clients: Clients,
     checks: Checks,
@@ -69,7 +70,7 @@ struct Lab<'a> {
 
 pub fn run(context: &Context) -> Result<Tally> {
     let clients = Clients::start(context)?;
-    let mut lab = Lab { context, clients, checks: Checks::new(), committed: BTreeMap::new() };
+    let mut checker = LogChecker { context, clients, checks: Checks::new(), committed: BTreeMap::new() };
 
     let bucket = format!("file://{}", context.scratch("bucket")?.display());
     let with_bucket = [
@@ -80,18 +81,18 @@ pub fn run(context: &Context) -> Result<Tally> {
     let main = start(context, CLUSTER_ID, &[])?;
     let standby = start(context, TARGET_CLUSTER_ID, &with_bucket)?;
 
-    lab.copied(&main, &standby)?;
-    lab.failed_back(&main, &standby)?;
-    lab.restored(&standby)?;
-    lab.tiered(&standby)?;
-    lab.checks.check("the standby's log", standby.stop(&[]).map(drop));
+    checker.copied(&main, &standby)?;
+    checker.failed_back(&main, &standby)?;
+    checker.restored(&standby)?;
+    checker.tiered(&standby)?;
+    checker.checks.check("the standby's log", standby.stop(&[]).map(drop));
 
     // It has no bucket, from which it would get the lost records again.
-    lab.repaired(main)?;
-    Ok(lab.checks.tally())
+    checker.repaired(main)?;
+    Ok(checker.checks.tally())
 }
 
-impl Lab<'_> {
+impl LogChecker<'_> {
     /// Fills the copies that the later scenarios use too, and promotes them.
     fn copied(&mut self, main: &Broker, standby: &Broker) -> Result<()> {
         for topic in LINKED_TOPICS {
@@ -243,9 +244,7 @@ impl Lab<'_> {
     }
 
     fn ottla(&self, broker: &Broker, words: &str) -> Result<()> {
-        let mut ottla = Command::new(self.context.cli()?);
-        ottla.args(words.split(' ')).args(["--bootstrap-server", &broker.bootstrap()]);
-        process::run(words, &mut ottla, LIMIT)?.success(words).map(drop)
+        Ottla::new(self.context)?.words(words).bootstrap_server(&broker.bootstrap()).run().map(drop)
     }
 }
 

@@ -8,10 +8,10 @@ use serde_json::{Value, json};
 
 use crate::harness::context::Context;
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process;
 use crate::harness::scenarios::runner::{self, INSTALL, extra, scenario};
 use crate::harness::tally::Tally;
 use crate::harness::toolchains::require;
+use crate::harness::wait;
 use backup::{Backup, CLUSTER, cluster, copy_volume, produce, records};
 
 const OBJECTS: &str = "Restore the objects";
@@ -66,7 +66,7 @@ fn objects(lab: &Lab) -> Result<()> {
     backup.check(lab)?;
     ["kafkauser/app", "kafkamirrorlink/l"].iter().try_for_each(|resource| lab.wait_ready(resource))?;
     ensure!(lab.get("secret/app")?["data"]["password"] == password, "the user has a new password");
-    process::wait_for_slowly("the deletion of the link's former user", LIMIT, || {
+    wait::until_slowly("the deletion of the link's former user", LIMIT, || {
         let users = lab.kubectl(&["get", "kafkauser", "-l", "ottla.dev/mirror-link", "-o", "name"])?;
         let uid = text(&lab.get("kafkamirrorlink/l")?, "/metadata/uid").to_owned();
         Ok((!users.is_empty() && users.lines().all(|user| user.contains(&uid))).then_some(()))
@@ -120,7 +120,7 @@ fn beside_original(lab: &Lab) -> Result<()> {
     copy.apply(&cluster(CLUSTER, 3, ""))?;
     let backup = Backup::for_new_cluster(lab, 3, "", || copy.wait_ready("kafkacluster/c"))?;
     copy.kubectl(&["delete", "kafkacluster/c", "--cascade=foreground"])?;
-    process::wait_for_slowly("the deletion of the provisioning cluster's objects", LIMIT, || {
+    wait::until_slowly("the deletion of the provisioning cluster's objects", LIMIT, || {
         let kinds = "statefulset,pod,secret,service,serviceaccount,pdb,networkpolicy";
         let left = copy.kubectl(&["get", kinds, "-l", "ottla.dev/cluster", "-o", "name"])?;
         Ok(left.is_empty().then_some(()))
@@ -143,7 +143,7 @@ fn beside_original(lab: &Lab) -> Result<()> {
         copy.apply(&json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string())
     };
     apply(others)?;
-    process::wait_for_slowly("the copied pod to refuse to start", LIMIT, || {
+    wait::until_slowly("the copied pod to refuse to start", LIMIT, || {
         Ok(copy.find("pod/c-nodes-0")?.filter(|pod| pod["status"].to_string().contains("was copied from")))
     })?;
     apply(resources)?;

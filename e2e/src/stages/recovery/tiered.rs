@@ -2,10 +2,10 @@
 
 mod access;
 mod azurite;
-mod lab;
 mod lifecycle;
 mod proxy;
 mod reads;
+mod site;
 mod store;
 mod tools;
 mod uploads;
@@ -16,11 +16,11 @@ use crate::harness::context::Context;
 use crate::harness::mirror::clients::Clients;
 use crate::harness::servers::minio::Minio;
 use crate::harness::tally::{Checks, Tally};
-use lab::Lab;
+use site::TieredSite;
 use store::Store;
 
 /// Each has a cluster and a prefix of its own.
-type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
+type Scenario = (&'static str, fn(&mut TieredSite<'_>) -> Result<()>);
 
 const STANDARD: &[Scenario] = &[
     ("local and remote records give the same results", reads::same_results),
@@ -47,13 +47,13 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut clients = Clients::start(context)?;
     let mut run_on = |name: &str, mut store: Store, scenarios: &[&[Scenario]]| {
         for (index, (what, scenario)) in scenarios.concat().into_iter().enumerate() {
-            let mut lab = Lab {
+            let mut site = TieredSite {
                 context,
                 clients: &mut clients,
                 store: &mut store,
                 prefix: format!("test/case {index}"),
             };
-            let outcome = scenario(&mut lab).and(clients.call("close", "", serde_json::json!({})));
+            let outcome = scenario(&mut site).and(clients.call("close", "", serde_json::json!({})));
             checks.check(format_args!("{name}: {what}"), outcome);
         }
     };

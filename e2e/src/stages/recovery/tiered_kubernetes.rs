@@ -11,10 +11,10 @@ use crate::harness::kubernetes::Version;
 use crate::harness::lab::bucket::{start_minio, storage};
 use crate::harness::lab::resources::{apply, patch, records};
 use crate::harness::lab::{Lab, text};
-use crate::harness::mirror::eventually;
 use crate::harness::scenarios::runner;
 use crate::harness::servers::minio::{ACCESS_KEY, BUCKET, Minio, SECRET_KEY};
 use crate::harness::tally::Tally;
+use crate::harness::wait::eventually;
 
 const CLUSTER: &str = "kafkacluster/main";
 const TOPIC: &str = "kafkatopic/events";

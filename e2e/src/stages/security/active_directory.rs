@@ -11,11 +11,11 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 
 use crate::harness::context::Context;
-use crate::harness::mirror::eventually;
 use crate::harness::ottla::up::Up;
 use crate::harness::servers::kdc::{Kdc, jaas_entry};
 use crate::harness::servers::samba::{self, Domain};
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::eventually;
 
 const ACCOUNT: &str = "svc-kafka";
 const SERVICE: &str = "kafka/127.0.0.1";
@@ -47,9 +47,8 @@ fn check_account(context: &Context, checks: &mut Checks) -> Result<()> {
     );
     std::fs::write(&file, properties)?;
     let address = source.text("/listeners/1/bootstrap")?;
-    let log_in = || {
-        source.ottla(context, &["topics", "list", "-b", &address, "--command-config", &file], "").map(drop)
-    };
+    let log_in =
+        || source.ottla(&["topics", "list", "-b", &address, "--command-config", &file], "").map(drop);
 
     checks.check("the error for an account without AES says what to set", names_the_attribute(log_in()));
     domain.enable_aes(ACCOUNT)?;
@@ -96,8 +95,8 @@ fn start_source(context: &Context, mut authentication: Value, keytab: &Path) -> 
         json!({"name": "tickets", "port": 9093, "type": "internal", "authentication": authentication});
 
     let source = start(context, &[cluster("source", Some(listener)), secret(keytab)?])?;
-    source.ottla(context, &["topics", "create", TOPIC], "")?;
-    source.ottla(context, &["produce", TOPIC], RECORD)?;
+    source.ottla(&["topics", "create", TOPIC], "")?;
+    source.ottla(&["produce", TOPIC], RECORD)?;
     Ok(source)
 }
 
@@ -115,8 +114,7 @@ fn link_copies(context: &Context, source: &Up, mut login: Value, keytab: &Path) 
         &[cluster("target", None), resource("KafkaMirrorLink", "copy", &spec), secret(keytab)?],
     )?;
     eventually("the copy", || {
-        let copied =
-            target.ottla(context, &["consume", TOPIC, "--from-beginning", "--exit-at-end"], "")?.text();
+        let copied = target.ottla(&["consume", TOPIC, "--from-beginning", "--exit-at-end"], "")?.text();
         ensure!(copied.contains(RECORD), "the target has {copied:?}");
         Ok(())
     })?;

@@ -17,10 +17,10 @@ use crate::harness::broker::audit::{self, has_fields};
 use crate::harness::broker::listeners::{AUTHORIZER, Listeners, PASSWORD};
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::context::Context;
-use crate::harness::mirror::eventually;
 use crate::harness::process::{self, Output};
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::toolchains::python;
+use crate::harness::wait::eventually;
 use crate::harness::yaml;
 
 const LIMIT: Duration = Duration::from_secs(120);

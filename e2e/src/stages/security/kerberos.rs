@@ -4,9 +4,9 @@
 mod between_nodes;
 mod clients;
 mod keys;
-mod lab;
 mod logins;
 mod principals;
+mod realms;
 mod tickets;
 mod token_tool;
 mod tokens;
@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use self::lab::Lab;
+use self::realms::Realms;
 use crate::harness::broker::Kind;
 use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
@@ -24,7 +24,7 @@ use crate::harness::tally::{Checks, Tally};
 /// The deadline of every wait.
 const LIMIT: Duration = Duration::from_secs(90);
 
-type Part = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
+type Part = (&'static str, fn(&mut Realms<'_>) -> Result<()>);
 
 const STANDARD: [Part; 3] = [
     ("logins", clients::java_and_ottla),
@@ -50,20 +50,20 @@ pub fn run(context: &Context) -> Result<Tally> {
     kinds.extend(context.full().then_some(Kind::Kafka));
 
     for kind in kinds {
-        let mut lab = Lab::start(context, kind)?;
+        let mut realms = Realms::start(context, kind)?;
         for (name, part) in STANDARD.iter().chain(FULL.iter().filter(|_| context.full())) {
-            let result = part(&mut lab);
-            lab.check(format_args!("{name}: runs to completion"), result);
+            let result = part(&mut realms);
+            realms.check(format_args!("{name}: runs to completion"), result);
         }
         if kind == Kind::Ottla {
-            lab.check("the log has no key and no HMAC", lab.find_no_secret());
+            realms.check("the log has no key and no HMAC", realms.find_no_secret());
         }
 
-        checks.add(lab.tally());
+        checks.add(realms.tally());
         let stopped = if context.full() {
-            tokens::survive_a_change_of_broker(lab)
+            tokens::survive_a_change_of_broker(realms)
         } else {
-            lab.broker.stop(&[]).map(drop)
+            realms.broker.stop(&[]).map(drop)
         };
         checks.check(
             format_args!("{kind}: stops cleanly, and with --full the other broker takes its tokens"),

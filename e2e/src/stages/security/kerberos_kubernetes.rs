@@ -11,10 +11,10 @@ use serde_json::{Value, json};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
 use crate::harness::lab::{Lab, text};
-use crate::harness::mirror::eventually;
 use crate::harness::scenarios::runner;
 use crate::harness::servers::kdc::Kdc;
 use crate::harness::tally::Tally;
+use crate::harness::wait::eventually;
 
 const CLUSTER: &str = "kafkacluster/main";
 const LINK: &str = "kafkamirrorlink/copy";

@@ -15,11 +15,11 @@ use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::clients::http;
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::Clients;
-use crate::harness::mirror::eventually;
 use crate::harness::ottla::up::Up;
 use crate::harness::process;
 use crate::harness::servers::kdc::{Kdc, jaas_entry};
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::eventually;
 
 const REALM: &str = "EXAMPLE.TEST";
 const SERVICE: &str = "kafka/127.0.0.1";
@@ -174,7 +174,7 @@ data: {{keytab: '{for_link}'}}
         let file = self.kdc.client_properties("shop")?;
         let address = up.text("/listeners/1/bootstrap")?;
         let produce = ["produce", TOPIC, "-b", &address, "--command-config", &file.display().to_string()];
-        eventually("the promotion", || up.ottla(self.context, &produce, "moved\n"))?;
+        eventually("the promotion", || up.ottla(&produce, "moved\n"))?;
 
         let target = up.text("/bootstrap")?;
         let old = self.clients.read(&self.source.bootstrap(), TOPIC)?;

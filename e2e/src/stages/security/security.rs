@@ -16,8 +16,9 @@ use self::setup::{Login, Secured};
 use crate::harness::broker::Kind;
 use crate::harness::compat::kafka_tools::Jvm;
 use crate::harness::context::Context;
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait;
 
 /// The deadline of every wait.
 const LIMIT: Duration = Duration::from_secs(120);
@@ -76,9 +77,9 @@ fn administer(context: &Context, secured: &Secured, _name: &str, checks: &mut Ch
         ensure!(code == 0, "kafka-configs failed: {printed}");
     }
     tools::run(context, secured, &mut jvm, checks)?;
-    let served = process::wait_for_slowly("the new certificate", LIMIT, || {
+    let served = wait::until_slowly("the new certificate", LIMIT, || {
         let arguments = ["topics", "list", "--command-config", &trusting_new.display().to_string()];
-        Ok(tools::ottla(context, &arguments, "")?.status.success().then_some(()))
+        Ok(Ottla::new(context)?.args(arguments).input("").output()?.status.success().then_some(()))
     });
     checks.check("a replaced certificate is served", served);
     // This client does not trust the new CA, so it cannot have reconnected.

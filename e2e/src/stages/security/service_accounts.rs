@@ -7,11 +7,10 @@ use anyhow::{Result, ensure};
 use rustix::process::Signal;
 
 use crate::harness::context::Context;
-use crate::harness::mirror::{LIMIT, eventually};
 use crate::harness::ottla::login::{INVALID_TOKEN, Login, MANIFEST, USER, is_refused, password_is_refused};
 use crate::harness::ottla::up::Up;
-use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::{self, LIMIT, eventually};
 
 pub fn run(context: &Context) -> Result<Tally> {
     let up = Up::start(context, &context.root().join(MANIFEST), &context.scratch("data")?)?;
@@ -62,6 +61,6 @@ fn token_is_renewed(up: &Up, web: &Login<'_>) -> Result<()> {
     let file = up.text("/users/0/tokenFile")?;
     let first = fs::read(&file)?;
 
-    process::wait_for("a new token", LIMIT, || Ok((fs::read(&file)? != first).then_some(())))?;
+    wait::until("a new token", LIMIT, || Ok((fs::read(&file)? != first).then_some(())))?;
     web.produce()
 }

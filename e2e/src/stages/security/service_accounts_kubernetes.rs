@@ -14,10 +14,10 @@ use serde_json::{Value, json};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
 use crate::harness::lab::{Lab, text};
-use crate::harness::mirror::eventually;
 use crate::harness::ottla::login::{INVALID_TOKEN, Login, MANIFEST, TOPIC, is_refused, password_is_refused};
 use crate::harness::scenarios::runner;
 use crate::harness::tally::Tally;
+use crate::harness::wait::eventually;
 use pod::Pod;
 
 const CLUSTER: &str = "kafkacluster/main";

@@ -19,9 +19,9 @@ use crate::harness::clients::http;
 use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::compat::kafka_python;
 use crate::harness::context::Context;
-use crate::harness::mirror::eventually;
 use crate::harness::ottla::up::Up;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::wait::eventually;
 use crate::harness::yaml;
 
 const EXAMPLE: &str = "examples/topic-policies.yaml";
@@ -94,7 +94,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let up = Up::start(context, &context.root().join(EXAMPLE), &context.scratch("policies")?.join("data"))?;
     let target = Target { kind: Kind::Ottla, bootstrap: up.text("/bootstrap")?, login: None };
     drivers.walk(Library::Java, &target, &steps.example, &mut checks);
-    checks.check("the command line names the policies", command_line(context, &up));
+    checks.check("the command line names the policies", command_line(&up));
     up.stop(Signal::TERM)?;
 
     if context.full() {
@@ -154,13 +154,13 @@ fn reports(broker: &Broker, samples: &[String]) -> Result<()> {
     })
 }
 
-fn command_line(context: &Context, up: &Up) -> Result<()> {
-    let deletion = up.ottla(context, &["topics", "delete-records", "ledger.entries", "--all"], "");
+fn command_line(up: &Up) -> Result<()> {
+    let deletion = up.ottla(&["topics", "delete-records", "ledger.entries", "--all"], "");
     let refusal = deletion.err().context("the preview of a forbidden deletion succeeded")?.to_string();
     ensure!(refusal.contains("protected by policy 'ledger'"), "{refusal}");
 
     eventually("the status to list the violation", || {
-        let status = up.ottla(context, &["status", "-o", "wide"], "")?.stdout;
+        let status = up.ottla(&["status", "-o", "wide"], "")?.stdout;
         ensure!(
             status.contains("topic 'store.sales.orders' violates policy 'store': retention.ms is -1"),
             "{status}"

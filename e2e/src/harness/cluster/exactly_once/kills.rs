@@ -20,6 +20,7 @@ use crate::harness::cluster::nodes::COUNT;
 use crate::harness::context::Context;
 use crate::harness::process::{self, Process};
 use crate::harness::tally::Checks;
+use crate::harness::wait;
 
 /// Settings for [`Testbed::start`], with which each node has a coordinator of either kind.
 pub const SETTINGS: &str = "offsets.topic.num.partitions=3\ntransaction.state.log.num.partitions=3\n";
@@ -208,7 +209,7 @@ impl Application {
     }
 
     fn pause_in_transaction(&mut self, testbed: &mut Testbed) -> Result<Paused> {
-        process::wait_for_slowly("an instance to have an open transaction with records", LIMIT, || {
+        wait::until_slowly("an instance to have an open transaction with records", LIMIT, || {
             self.alive(testbed)?;
             for Producer { instance, transactional_id } in (self.find_producers)(testbed) {
                 // Do not slow down an instance that is still starting.
@@ -265,7 +266,7 @@ impl Application {
         for _ in 0..2 {
             let ends = self.end_offsets(testbed, IsolationLevel::ReadUncommitted)?;
             let what = format!("the last stable offsets to pass {ends:?}");
-            process::wait_for_slowly(&what, LIMIT, || {
+            wait::until_slowly(&what, LIMIT, || {
                 self.alive(testbed)?;
                 let stable = self.end_offsets(testbed, IsolationLevel::ReadCommitted)?;
                 Ok(ends.iter().all(|(partition, end)| stable[partition] > *end).then_some(()))

@@ -10,7 +10,7 @@ use super::kills::Instance;
 use super::{Record, Testbed};
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::same;
-use crate::harness::mirror::eventually;
+use crate::harness::wait::eventually;
 
 pub const APPLICATION: &str = "word-count";
 pub const INPUT: &str = "lines";

@@ -1,15 +1,14 @@
 //! A cluster with one node at each of some sites.
 
-use std::process::Command;
-
 use anyhow::{Result, ensure};
 
 use super::Site;
 use crate::harness::broker::{Kind, Volume};
 use crate::harness::clients::probe::Probe;
 use crate::harness::context::Context;
-use crate::harness::mirror::{LIMIT, eventually};
-use crate::harness::process::{self, Process};
+use crate::harness::ottla::Ottla;
+use crate::harness::process::Process;
+use crate::harness::wait::{LIMIT, eventually};
 
 const PORT: u16 = 9092;
 
@@ -38,9 +37,8 @@ impl<'a> Brokers<'a> {
         for (index, site) in sites.iter().enumerate() {
             let volume = Volume::new(context, &[])?;
             std::fs::write(volume.properties(), properties(sites, index, &volume) + settings)?;
-            let mut format = Command::new(context.cli()?);
-            format.args(["storage", "format", "-t", cluster_id, "-c"]).arg(volume.properties());
-            process::run("ottla", &mut format, LIMIT)?.success("storage format")?;
+            let format = Ottla::new(context)?.args(["storage", "format", "-t", cluster_id, "-c"]);
+            format.arg(volume.properties()).run()?;
             nodes.push(Node { site, process: spawn(context, kind, site, &volume)?, volume });
         }
 

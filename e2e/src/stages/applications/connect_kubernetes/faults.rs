@@ -7,8 +7,7 @@ use serde_json::json;
 
 use super::shop::{CLUSTER, CONNECT, CONNECTOR, DEBEZIUM, PASSWORD, Shop, WORKERS};
 use crate::harness::lab::{LIMIT, text};
-use crate::harness::mirror::eventually;
-use crate::harness::process;
+use crate::harness::wait::{self, eventually};
 
 /// Afterwards everything is ready, and no change is lost. `fault` gets the workers' containers.
 fn survives(shop: &Shop, fault: impl FnOnce(&BTreeSet<String>) -> Result<()>) -> Result<()> {
@@ -21,7 +20,7 @@ fn survives(shop: &Shop, fault: impl FnOnce(&BTreeSet<String>) -> Result<()>) ->
 
 /// Waits until `count` of the containers `before` are replaced by ready ones. At most one may be down at a time.
 fn replaced_in_turn(shop: &Shop, selector: &str, before: &BTreeSet<String>, count: usize) -> Result<()> {
-    process::wait_for_slowly(&format!("{count} restarts of {selector}"), LIMIT * 3, || {
+    wait::until_slowly(&format!("{count} restarts of {selector}"), LIMIT * 3, || {
         let now = shop.running(selector)?;
         ensure!(now.len() + 1 >= before.len(), "only {} of {} pods are ready", now.len(), before.len());
         Ok((now.difference(before).count() >= count).then_some(()))

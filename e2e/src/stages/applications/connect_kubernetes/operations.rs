@@ -6,7 +6,7 @@ use serde_json::json;
 use super::shop::{CONNECTOR, Shop, WORKERS};
 use super::task_session;
 use crate::harness::lab::text;
-use crate::harness::mirror::eventually;
+use crate::harness::wait::eventually;
 
 pub fn restarts(shop: &Shop) -> Result<()> {
     for (request, restarts_task) in [("all", true), ("task-7:1", false), ("task-0:1", true)] {

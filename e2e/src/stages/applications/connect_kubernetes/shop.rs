@@ -10,12 +10,13 @@ use serde_json::Value;
 
 use crate::harness::clients::http;
 use crate::harness::lab::{LIMIT, Lab, images, text};
-use crate::harness::mirror::eventually;
 use crate::harness::monitoring::health_checks;
+use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Output};
 use crate::harness::scenarios::secure::entry;
 use crate::harness::servers::postgres::Postgres;
 use crate::harness::servers::web::WebServer;
+use crate::harness::wait::{self, eventually};
 
 pub const CLUSTER: &str = "kafkacluster/shop";
 pub const CONNECT: &str = "kafkaconnect/cdc";
@@ -96,14 +97,13 @@ impl<'a> Shop<'a> {
     /// Waits for a condition of the current generation whose message has all these parts, and checks Argo CD's health.
     pub fn wait(&self, resource: &str, kind: &str, parts: &[&str]) -> Result<()> {
         let mut object = Value::Null;
-        let found =
-            process::wait_for_slowly(&format!("{resource} to be {kind} with {parts:?}"), LIMIT * 2, || {
-                object = self.lab.get(resource)?;
-                self.published.borrow_mut().insert(object["status"].to_string());
-                let is_current = object["status"]["observedGeneration"] == object["metadata"]["generation"];
-                let message = condition(&object, kind).filter(|_| is_current).map(|it| text(it, "/message"));
-                Ok(message.filter(|message| parts.iter().all(|part| message.contains(part))).map(drop))
-            });
+        let found = wait::until_slowly(&format!("{resource} to be {kind} with {parts:?}"), LIMIT * 2, || {
+            object = self.lab.get(resource)?;
+            self.published.borrow_mut().insert(object["status"].to_string());
+            let is_current = object["status"]["observedGeneration"] == object["metadata"]["generation"];
+            let message = condition(&object, kind).filter(|_| is_current).map(|it| text(it, "/message"));
+            Ok(message.filter(|message| parts.iter().all(|part| message.contains(part))).map(drop))
+        });
         found.with_context(|| object["status"].to_string())?;
 
         let health = match kind {
@@ -208,11 +208,8 @@ impl<'a> Shop<'a> {
 
     /// Runs `ottla` with the administrator's kubeconfig. It must succeed, and print all of `parts`.
     pub fn ottla_shows(&self, arguments: &str, parts: &[&str]) -> Result<()> {
-        let kubectl = self.lab.kubernetes.kubectl_path();
-        let mut ottla = Command::new(self.lab.context.cli()?);
-        ottla.args(arguments.split(' ')).args(["--namespace", &self.lab.namespace]);
-        ottla.env("KUBECONFIG", self.lab.kubernetes.kubeconfig()).env("PATH", kubectl.with_file_name(""));
-        let output = process::run("ottla", &mut ottla, LIMIT)?.success(&format!("ottla {arguments}"))?.text();
+        let ottla = Ottla::with_kubectl(self.lab.context, self.lab.kubernetes)?.words(arguments);
+        let output = ottla.args(["--namespace", &self.lab.namespace]).run()?.text();
         self.published.borrow_mut().extend(output.lines().map(str::to_owned));
         ensure!(
             parts.iter().all(|part| output.contains(part)),

@@ -9,10 +9,10 @@ use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
-use super::{LIMIT, Lab, expect, wait_for_reason};
+use super::{ConnectHome, LIMIT, expect, wait_for_reason};
 use crate::harness::context::Context;
 use crate::harness::ottla::up::Up;
-use crate::harness::process;
+use crate::harness::{process, wait};
 
 /// The value of the Secret. It is the name of a directory, so that errors quote it.
 const SECRET: &str = "correct-horse";
@@ -33,8 +33,8 @@ fn connector(name: &str, class: &str, config: &Value, more: Value) -> String {
 }
 
 /// Takes the file connectors out of the distribution, and serves their jar once: a second start must not need it.
-fn serve_plugin(lab: &Lab<'_>) -> Result<Value> {
-    let mut jars = fs::read_dir(lab.dir.join("libs"))?.flatten();
+fn serve_plugin(home: &ConnectHome<'_>) -> Result<Value> {
+    let mut jars = fs::read_dir(home.dir.join("libs"))?.flatten();
     let jar = jars
         .find(|it| it.file_name().to_string_lossy().starts_with("connect-file"))
         .context("no connect-file")?
@@ -55,7 +55,7 @@ fn serve_plugin(lab: &Lab<'_>) -> Result<Value> {
 }
 
 /// Everything but the connectors.
-fn base(lab: &Lab<'_>) -> Result<String> {
+fn base(home: &ConnectHome<'_>) -> Result<String> {
     let login = json!({"type": "scram-sha-512"});
     let cluster = json!({
         "pools": [{"name": "nodes", "roles": ["broker", "controller"], "replicas": 1, "storage": {"size": "1Gi"}}],
@@ -67,7 +67,7 @@ fn base(lab: &Lab<'_>) -> Result<String> {
         .map(|(kind, name)| json!({"resource": {"type": kind, "name": name, "patternType": "prefix"}, "operations": ["All"]}));
     let user = json!({"cluster": "shop", "authentication": login, "authorization": {"type": "simple", "acls": acls}});
     let converter = json!({"value.converter": "org.apache.kafka.connect.storage.StringConverter"});
-    let connect = json!({"cluster": "shop", "user": "app", "secrets": ["paths"], "plugins": [serve_plugin(lab)?], "config": converter});
+    let connect = json!({"cluster": "shop", "user": "app", "secrets": ["paths"], "plugins": [serve_plugin(home)?], "config": converter});
     Ok([
         resource("KafkaCluster", "shop", &cluster),
         resource("KafkaTopic", "lines", &json!({"cluster": "shop", "partitions": 1})),
@@ -81,15 +81,15 @@ fn base(lab: &Lab<'_>) -> Result<String> {
 }
 
 pub fn run(context: &Context) -> Result<()> {
-    let lab = Lab::new(context)?;
-    let base = base(&lab)?;
-    let refused = process::run("up", &mut lab.command(&base.replace("\"connect\"", "\"other\""))?, LIMIT)?;
+    let home = ConnectHome::new(context)?;
+    let base = base(&home)?;
+    let refused = process::run("up", &mut home.command(&base.replace("\"connect\"", "\"other\""))?, LIMIT)?;
     expect(&refused, 1, "lacks Read on group 'connect.default.workers'")?;
 
-    fs::write(lab.dir.join("in"), "one\n")?;
-    let source = |topic| json!({"file": lab.dir.join("in"), "topic": topic, "api.token": "literal-staple"});
-    let sink = |directory: &str| json!({"topics": "lines", "file": lab.dir.join(directory).join("out")});
-    let up = lab.start(
+    fs::write(home.dir.join("in"), "one\n")?;
+    let source = |topic| json!({"file": home.dir.join("in"), "topic": topic, "api.token": "literal-staple"});
+    let sink = |directory: &str| json!({"topics": "lines", "file": home.dir.join(directory).join("out")});
+    let up = home.start(
         &[
             base.clone(),
             connector("source", "FileStreamSource", &source("lines"), json!({})),
@@ -107,7 +107,7 @@ pub fn run(context: &Context) -> Result<()> {
         ]
         .concat(),
     )?;
-    failures_are_explained_and_end(&lab, &up)?;
+    failures_are_explained_and_end(&home, &up)?;
     let mut foreign = sink(".");
     foreign["connector.class"] = "FileStreamSink".into();
     for name in ["foreign", "taken", "adopted"] {
@@ -129,7 +129,7 @@ pub fn run(context: &Context) -> Result<()> {
     }
     up.stop(Signal::INT)?;
 
-    let up = lab.start(
+    let up = home.start(
         &[
             base,
             connector("source", "FileStreamSource", &source("lines"), json!({"state": "Paused"})),
@@ -146,12 +146,12 @@ pub fn run(context: &Context) -> Result<()> {
         wait_for_reason(&up, "adopted", "Ready")?["runningTasks"] == 2,
         "the adopted connector kept its config"
     );
-    let names = lab.connectors(&up, "list -o name", "")?.stdout.replace("connector/", "");
+    let names = home.connectors(&up, "list -o name", "")?.stdout.replace("connector/", "");
     ensure!(names == "adopted\ndenied\nforeign\nsource\ntaken\n", "the worker has {names}");
     up.stop(Signal::INT)
 }
 
-fn failures_are_explained_and_end(lab: &Lab<'_>, up: &Up) -> Result<()> {
+fn failures_are_explained_and_end(home: &ConnectHome<'_>, up: &Up) -> Result<()> {
     let mut shown = String::new();
     for (name, reason, text) in [
         ("source", "Ready", "spec.config.api.token contains a password"),
@@ -166,17 +166,17 @@ fn failures_are_explained_and_end(lab: &Lab<'_>, up: &Up) -> Result<()> {
         ensure!(status.contains(text), "{name} lacks {text:?}: {status}");
         shown += &status;
     }
-    expect(&lab.connectors(up, "describe manual", "")?, 3, "NoSuchFileException")?;
+    expect(&home.connectors(up, "describe manual", "")?, 3, "NoSuchFileException")?;
     for arguments in ["describe sink --trace", "describe source -o json"] {
-        shown += &lab.connectors(up, arguments, "")?.text();
+        shown += &home.connectors(up, arguments, "")?.text();
     }
     shown += &fs::read_to_string(up.log())?;
     ensure!(!shown.contains(SECRET) && !shown.contains("literal-staple"), "a password is shown: {shown}");
 
-    fs::create_dir(lab.dir.join(SECRET))?;
+    fs::create_dir(home.dir.join(SECRET))?;
     wait_for_reason(up, "sink", "Ready")?;
-    expect(&lab.connectors(up, "restart manual --only-failed", "")?, 0, "requested")?;
-    process::wait_for("both sinks to write the line", LIMIT, || {
-        Ok((fs::read_to_string(lab.dir.join(SECRET).join("out"))? == "one\none\n").then_some(()))
+    expect(&home.connectors(up, "restart manual --only-failed", "")?, 0, "requested")?;
+    wait::until("both sinks to write the line", LIMIT, || {
+        Ok((fs::read_to_string(home.dir.join(SECRET).join("out"))? == "one\none\n").then_some(()))
     })
 }

@@ -12,10 +12,11 @@ use serde_json::{Value, json};
 use crate::harness::clients::pipeline::{LIMIT, Part, count_edits, curl, records};
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
-use crate::harness::mirror::eventually;
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::up::Up;
 use crate::harness::process;
 use crate::harness::tally::Checks;
+use crate::harness::wait::eventually;
 
 /// The events begin this long before the test, so that they span several windows.
 const BACKLOG_MS: u128 = 130_000;
@@ -114,9 +115,8 @@ impl<'a> Pipeline<'a> {
     }
 
     fn ottla(&self, arguments: &[&str]) -> Result<String> {
-        let mut ottla = Command::new(self.context.cli()?);
-        ottla.args(arguments).args(["--command-config", &self.up.text("/adminProperties")?]);
-        Ok(process::run("ottla", &mut ottla, LIMIT)?.success("ottla")?.stdout)
+        let ottla = Ottla::new(self.context)?.args(arguments);
+        Ok(ottla.command_config(self.up.text("/adminProperties")?).limit(LIMIT).run()?.stdout)
     }
 
     /// The last committed value of each key.
@@ -245,10 +245,9 @@ impl<'a> Pipeline<'a> {
         };
         set_pipeline("missing")?;
 
-        let mut ottla = Command::new(self.context.cli()?);
-        ottla.args(["produce", "wiki.changes", "--command-config", &self.up.text("/adminProperties")?]);
-        let lines = process::input(&format!("{}\n{}\n", events[0], events[1]))?;
-        process::run_with_input("ottla", &mut ottla, lines, LIMIT)?.success("ottla")?;
+        let lines = format!("{}\n{}\n", events[0], events[1]);
+        let produce = Ottla::new(self.context)?.words("produce wiki.changes").input(&lines);
+        produce.command_config(self.up.text("/adminProperties")?).limit(LIMIT).run()?;
         eventually("the indexer to wait", || {
             ensure!(self.parts[INDEX].log().contains("[missing]"), "it does not");
             Ok(())

@@ -10,7 +10,7 @@ use crate::harness::broker::Kind;
 use crate::harness::clients::share::Queue;
 use crate::harness::cluster::nodes::Cluster;
 use crate::harness::context::Context;
-use crate::harness::mirror::eventually;
+use crate::harness::wait::eventually;
 
 /// The only replica of the dead-letter topics.
 const HOLDER: u8 = 3;

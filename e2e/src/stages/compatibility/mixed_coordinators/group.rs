@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::harness::cluster::exactly_once::Testbed;
-use crate::harness::mirror::eventually;
+use crate::harness::wait::eventually;
 
 pub const GROUP: &str = "handed-over";
 /// The topic that the group subscribes to. It stays empty.

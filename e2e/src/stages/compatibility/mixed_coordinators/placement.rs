@@ -9,7 +9,7 @@ use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 use super::transactions::{OUTPUT, OUTPUT_PARTITION_COUNT};
 use crate::harness::cluster::exactly_once::Testbed;
 use crate::harness::cluster::nodes::COUNT;
-use crate::harness::mirror::eventually;
+use crate::harness::wait::eventually;
 
 /// The node that runs Apache Kafka.
 pub const KAFKA: u8 = 1;

@@ -11,7 +11,7 @@ use crate::harness::cluster::exactly_once::Testbed;
 use crate::harness::cluster::exactly_once::kills::Instance;
 use crate::harness::cluster::exactly_once::word_count::{self, APPLICATION, INPUT, OUTPUT, PARTITION_COUNT};
 use crate::harness::context::Context;
-use crate::harness::mirror::eventually;
+use crate::harness::wait::eventually;
 
 /// One role moves at a time, through all eight placements. A released record is pending during each move.
 pub fn share_group(queue: &mut Queue) -> Result<()> {

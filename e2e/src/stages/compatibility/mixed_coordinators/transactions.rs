@@ -11,7 +11,7 @@ use super::group::{COMMITTER, GROUP, INPUT};
 use crate::harness::cluster::exactly_once::{Testbed, is_still_open};
 use crate::harness::cluster::nodes::COUNT;
 use crate::harness::mirror::clients::same;
-use crate::harness::mirror::eventually;
+use crate::harness::wait::eventually;
 
 pub const OUTPUT: &str = "output";
 pub const OUTPUT_PARTITION_COUNT: i32 = 6;

@@ -7,7 +7,7 @@ use serde_json::json;
 use crate::harness::clients::probe::Probe;
 use crate::harness::clients::share::Queue;
 use crate::harness::context::Context;
-use crate::harness::mirror::{LIMIT, eventually};
+use crate::harness::wait::{LIMIT, eventually};
 
 const TOPIC: &str = "dlq.jobs";
 

@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use crate::harness::clients::share::{Queue, SETTINGS, STATE_TOPIC};
 use crate::harness::cluster::now_ms;
 use crate::harness::context::Context;
-use crate::harness::mirror::eventually;
 use crate::harness::ottla::up::Up;
+use crate::harness::wait::eventually;
 
 fn resource(kind: &str, name: &str, spec: &Value) -> String {
     format!(
@@ -51,10 +51,9 @@ fn start(context: &Context, queue: &mut Queue, spec: &Value) -> Result<Up> {
 }
 
 /// Waits until a number in the JSON of an `ottla` command has reached `least`.
-fn wait_for(context: &Context, up: &Up, words: &[&str], field: &str, least: i64) -> Result<()> {
+fn wait_for(up: &Up, words: &[&str], field: &str, least: i64) -> Result<()> {
     eventually(field, || {
-        let status: Value =
-            serde_json::from_str(&up.ottla(context, &[words, &["-o", "json"]].concat(), "")?.stdout)?;
+        let status: Value = serde_json::from_str(&up.ottla(&[words, &["-o", "json"]].concat(), "")?.stdout)?;
         ensure!(status["items"][0][field].as_i64() >= Some(least), "{status}");
         Ok(())
     })
@@ -107,7 +106,7 @@ pub(super) fn tiered(context: &Context, queue: &mut Queue) -> Result<()> {
     queue.configure("share.isolation.level", "read_committed")?;
     queue.call::<()>("produce", json!({"keys": "x", "commit": false}))?;
     queue.produce("ab")?;
-    wait_for(context, &up, &["remote", "status", &queue.name], "localStartOffset", 4)?;
+    wait_for(&up, &["remote", "status", &queue.name], "localStartOffset", 4)?;
     queue.join("one")?;
     queue.receives("one", "a1 b1")?;
     queue.acknowledge("one", &json!({"b": "RELEASE"}))?;
@@ -121,7 +120,7 @@ pub(super) fn restore(context: &Context, queue: &mut Queue) -> Result<()> {
     let mut spec = spec_with_bucket(context)?;
     let original = start(context, queue, &spec)?;
     leave_backlog(queue)?;
-    wait_for(context, &original, &["backups", "status"], "pointTimeMs", now_ms()? + 1)?;
+    wait_for(&original, &["backups", "status"], "pointTimeMs", now_ms()? + 1)?;
     original.stop(Signal::KILL)?;
     spec["restore"] = json!({});
     let restored = start(context, queue, &spec)?;

@@ -16,7 +16,7 @@ use wire::{
 };
 
 use crate::harness::broker::Broker;
-use crate::harness::process;
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
 const OFFSET: i64 = 7;
@@ -61,7 +61,7 @@ impl OpenTransactions {
         self.to_commit.end(broker, true)?;
         self.to_abort.end(broker, false)?;
         wait_for_stability(broker, topic, (7, 7, vec![0, 3]))?;
-        let offset = process::wait_for("a stable offset", LIMIT, || stable_offset(broker, topic))?;
+        let offset = wait::until("a stable offset", LIMIT, || stable_offset(broker, topic))?;
         ensure!(offset == OFFSET, "the committed offset is {offset}, not {OFFSET}");
         Ok(())
     }
@@ -149,7 +149,7 @@ fn wait_for_stability(broker: &Broker, topic: &str, expected: Stability) -> Resu
     };
 
     let mut found = Stability::default();
-    let reached = process::wait_for("a read_committed fetch", LIMIT, || {
+    let reached = wait::until("a read_committed fetch", LIMIT, || {
         let response =
             succeed(broker, &request, 12, |response| response.responses[0].partitions[0].error_code)?;
         let data = &response.responses[0].partitions[0];
@@ -188,7 +188,7 @@ fn succeed<R>(
 where
     R: wire::Request<Response: Send + 'static> + Send + Sync + 'static,
 {
-    process::wait_for(R::NAME, LIMIT, || {
+    wait::until(R::NAME, LIMIT, || {
         let config = ClientConfig { bootstrap: vec![broker.bootstrap()], ..ClientConfig::default() };
         let request = request.clone();
         let response = env::machine::run(1, |machine| async move {

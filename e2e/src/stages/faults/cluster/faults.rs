@@ -17,7 +17,9 @@ use crate::harness::cluster::member::directory_id;
 use crate::harness::cluster::nodes::{COUNT, Cluster};
 use crate::harness::cluster::workload::TOPIC;
 use crate::harness::context::Context;
+use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Process};
+use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(180);
 
@@ -107,7 +109,7 @@ pub const QUORUM_CHANGES: &[(&str, Fault)] = &[
             ["remove-controller", "--controller-id", &id, "--controller-directory-id", &directory];
         cluster.members[0].change_quorum(context, &cluster.bootstrap(), &arguments)?;
         cluster.wait_for_voters(&others(active))?;
-        process::wait_for_slowly("the removed voter to become an observer", LIMIT, || {
+        wait::until_slowly("the removed voter to become an observer", LIMIT, || {
             let observers =
                 cluster.with_client(|client| async move { Ok(client.describe_quorum().await?.observers) })?;
             Ok(observers.iter().find(|observer| observer.id.0 == i32::from(active)).map(drop))
@@ -190,9 +192,8 @@ fn others(number: u8) -> Vec<u8> {
 impl Cluster {
     /// Runs `ottla`.
     fn ottla(&self, context: &Context, arguments: &[&str]) -> Result<()> {
-        let mut ottla = self.network.command(context.cli()?);
-        ottla.args(arguments).args(["--bootstrap-server", &self.bootstrap()]);
-        process::run("ottla", &mut ottla, LIMIT)?.success("ottla").map(drop)
+        let ottla = Ottla::from_command(self.network.command(context.cli()?));
+        ottla.args(arguments).bootstrap_server(&self.bootstrap()).limit(LIMIT).run().map(drop)
     }
 
     /// Gives a node an empty disk, and waits until it has rejoined the quorum automatically.
@@ -201,7 +202,7 @@ impl Cluster {
         member.kill()?;
         member.replace_disk(context)?;
         member.start(context)?;
-        process::wait_for_slowly("the voter to have the new directory id", LIMIT, || {
+        wait::until_slowly("the voter to have the new directory id", LIMIT, || {
             let voters = self.voters()?;
             let voter = voters.iter().find(|voter| voter.id == NodeId(i32::from(number)));
             let is_new = voter.is_some_and(|voter| voter.directory_id.to_string() != directory_id(number));
@@ -297,7 +298,7 @@ impl Cluster {
 
     /// Waits until exactly these nodes are voters.
     fn wait_for_voters(&self, expected: &[u8]) -> Result<()> {
-        process::wait_for_slowly("the voters to change", LIMIT, || {
+        wait::until_slowly("the voters to change", LIMIT, || {
             let mut voters: Vec<i32> = self.voters()?.iter().map(|voter| voter.id.0).collect();
             voters.sort_unstable();
             Ok(voters.iter().copied().eq(expected.iter().map(|id| i32::from(*id))).then_some(()))
@@ -328,7 +329,7 @@ impl Cluster {
         let log = context.scratch("replica-verification")?.join("log");
         // The tool runs until it is killed.
         let mut tool = Process::spawn("ReplicaVerificationTool", &mut command, &log)?;
-        let reported = process::wait_for_slowly("the reports of ReplicaVerificationTool", LIMIT, || {
+        let reported = wait::until_slowly("the reports of ReplicaVerificationTool", LIMIT, || {
             if let Some(status) = tool.status()? {
                 bail!("ReplicaVerificationTool exited ({status})");
             }

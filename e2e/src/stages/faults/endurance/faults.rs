@@ -8,8 +8,8 @@ use rustix::process::Signal;
 
 use super::readings::{Container, MIRROR, OPERATOR, REGISTRY, STANDBY_BROKER};
 use crate::harness::lab::{LIMIT, Lab, status, text};
-use crate::harness::mirror::eventually_within;
 use crate::harness::shop::Shop;
+use crate::harness::wait::eventually_within;
 
 /// How long a fault lasts. That is longer than a broker's session, and shorter than the clients' timeouts.
 const OUTAGE: Duration = Duration::from_secs(15);

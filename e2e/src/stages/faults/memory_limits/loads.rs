@@ -2,7 +2,6 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::process::Command;
 use std::sync::Barrier;
 
 use anyhow::{Context as _, Result, ensure};
@@ -15,7 +14,8 @@ use crate::harness::broker::Volume;
 use crate::harness::clients::batch;
 use crate::harness::clients::probe::{self, Probe};
 use crate::harness::context::Context;
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
+use crate::harness::wait;
 
 const PLAIN: &str = "plain";
 const PARTITION_COUNT: usize = 20;
@@ -55,7 +55,7 @@ impl<'a> Load<'a> {
         let mut probe = self.probe()?;
         let error = probe.create_topic(name, partition_count as i32, configs)?;
         ensure!(error == 0, "creating topic {name} failed with error code {error}");
-        process::wait_for("the topic's leaders", DEADLINE, || {
+        wait::until("the topic's leaders", DEADLINE, || {
             Ok((0..partition_count)
                 .all(|index| probe.list_offset(name, index as i32, -1).is_ok())
                 .then_some(()))
@@ -197,7 +197,7 @@ impl<'a> Load<'a> {
 
         ottla(self.context, self.volume, &["configs", "set", "topic", topic, "cleanup.policy=compact"])?;
         for partition in partitions {
-            process::wait_for_slowly(&format!("the compaction of {topic}-{partition}"), DEADLINE, || {
+            wait::until_slowly(&format!("the compaction of {topic}-{partition}"), DEADLINE, || {
                 let log = probe.fetch_all(topic, *partition, 0)?;
                 let counts = batch::split(&log)
                     .into_iter()
@@ -237,9 +237,8 @@ impl<'a> Load<'a> {
 
 /// Runs `ottla` against the broker, and returns its output.
 pub(super) fn ottla(context: &Context, volume: &Volume, arguments: &[&str]) -> Result<String> {
-    let mut command = Command::new(context.cli()?);
-    command.args(arguments).args(["--bootstrap-server", &volume.address().to_string()]);
-    Ok(process::run("ottla", &mut command, DEADLINE)?.success("ottla")?.text())
+    let ottla = Ottla::new(context)?.args(arguments).bootstrap_server(&volume.address().to_string());
+    Ok(ottla.limit(DEADLINE).run()?.text())
 }
 
 fn in_parallel(count: usize, client: impl Fn(usize) -> Result<()> + Sync) -> Result<()> {

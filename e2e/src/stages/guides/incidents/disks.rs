@@ -7,7 +7,7 @@ use crate::harness::lab::cluster::{
     CLUSTER, RECORD_BYTES, create, ensure_contains, ensure_records, expect, follow, produce,
 };
 use crate::harness::lab::{LIMIT, Lab};
-use crate::harness::process;
+use crate::harness::wait;
 
 const PAGE: &str = "full-disk.md";
 /// The share of a volume that is still usable when it is nearly full.
@@ -34,7 +34,7 @@ fn usable(lab: &Lab, broker: u32) -> Result<f64> {
 /// Writes to the topic `hog` until a broker's volume is nearly full.
 fn fill_nearly(lab: &Lab, broker: u32) -> Result<()> {
     let total_bytes = gauge(lab, broker, "total_bytes")?;
-    process::wait_for_slowly("the volume to be nearly full", LIMIT, || {
+    wait::until_slowly("the volume to be nearly full", LIMIT, || {
         let before = usable(lab, broker)?;
         let is_grown = gauge(lab, broker, "total_bytes")? > total_bytes;
         if before < NEARLY_FULL || is_grown {
@@ -51,7 +51,7 @@ fn fill_nearly(lab: &Lab, broker: u32) -> Result<()> {
 /// Writes to the topic `hog` until its records are rejected and the volume of one of the brokers is full.
 fn fill(lab: &Lab, brokers: &[u32]) -> Result<()> {
     let mut error = None;
-    process::wait_for_slowly("the volume to be full", LIMIT, || {
+    wait::until_slowly("the volume to be full", LIMIT, || {
         error = produce(lab, 25_000, "hog --request-timeout 5s").err();
         let full: f64 = brokers.iter().map(|broker| gauge(lab, *broker, "full")).sum::<Result<_>>()?;
         Ok((error.is_some() && full > 0.0).then_some(()))
@@ -64,7 +64,7 @@ pub fn one_full(lab: &Lab) -> Result<()> {
     create(lab, json!({"replicas": 3, "storage": {"size": "200Mi"}}), json!({}), &topics)?;
     expect(lab, CLUSTER, "StorageHealthy=True", &[])?;
     produce(lab, 2000, "hog")?;
-    let broker = process::wait_for_slowly("the broker of the large topic", LIMIT, || {
+    let broker = wait::until_slowly("the broker of the large topic", LIMIT, || {
         let shares = (0..3).map(|broker| usable(lab, broker)).collect::<Result<Vec<_>>>()?;
         Ok((0..3).find(|id| shares.iter().any(|other| shares[*id as usize] < other - 0.05)))
     })?;
@@ -73,7 +73,7 @@ pub fn one_full(lab: &Lab) -> Result<()> {
     fill_nearly(lab, broker)?;
     expect(lab, CLUSTER, "StorageHealthy=False VolumeNearlyFull", &[&claim])?;
     expect(lab, CLUSTER, "Ready=True", &[])?;
-    process::wait_for_slowly("a warning event that names the PVC", LIMIT, || {
+    wait::until_slowly("a warning event that names the PVC", LIMIT, || {
         let events = lab.kubectl(&["events", "--for", CLUSTER, "--types=Warning"])?;
         Ok(events
             .lines()

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::harness::lab::cluster::{CLUSTER, FIRST_POD, create, expect, manifest, ottla};
 use crate::harness::lab::{LIMIT, Lab};
-use crate::harness::process;
+use crate::harness::wait;
 
 pub fn changed_live(lab: &Lab) -> Result<()> {
     create(lab, json!({}), json!({}), &[])?;
@@ -18,7 +18,7 @@ pub fn changed_live(lab: &Lab) -> Result<()> {
         let config = json!({"max.connections.per.ip.overrides": format!("127.0.0.1:{count},{address}:{count}"), "max.connections": 500 + count});
         lab.apply(&manifest("c", json!({}), json!({"config": config})))?;
         expect(lab, CLUSTER, "Ready=True", &[])?;
-        process::wait_for_slowly(&format!("a limit of {count} connections"), LIMIT, || {
+        wait::until_slowly(&format!("a limit of {count} connections"), LIMIT, || {
             let listed =
                 ottla(lab, FIRST_POD, &format!("topics list -b {address}:9092 --request-timeout 3s"));
             Ok((listed.is_ok() == connects).then_some(()))

@@ -12,7 +12,7 @@ use crate::harness::lab::cluster::{
     shell,
 };
 use crate::harness::lab::{LIMIT, Lab, status, text};
-use crate::harness::{process, timing};
+use crate::harness::{timing, wait};
 
 const PAGE: &str = "unavailable-cluster.md";
 const RECOVER: &str = "Bring the nodes back";
@@ -28,7 +28,7 @@ fn spread_pool() -> Value {
 
 /// Waits until the cluster no longer claims to be available, and records how long that took.
 fn wait_reported(lab: &Lab, what: &str, since: Instant) -> Result<()> {
-    process::wait_for_slowly(&format!("the status to report {what}"), LIMIT, || {
+    wait::until_slowly(&format!("the status to report {what}"), LIMIT, || {
         Ok((!condition(lab, CLUSTER, "Available")?.starts_with("Available=True")).then_some(()))
     })
     .with_context(|| lab.describe())?;
@@ -81,7 +81,7 @@ pub fn hanging_broker(lab: &Lab) -> Result<()> {
 
     expect(lab, CLUSTER, "Available=True", &["c-nodes-2", "is not ready"])?;
     lab.wait_ready("kafkatopic/single")?;
-    process::wait_for_slowly("the probe to fail because of the lag", LIMIT, || {
+    wait::until_slowly("the probe to fail because of the lag", LIMIT, || {
         let probe = http::get(format!("{}:9405", text(&pod, "/status/podIP")).parse()?, "/readyz");
         Ok(probe.is_err_and(|error| error.to_string().contains("slow-0 is no longer in sync")).then_some(()))
     })

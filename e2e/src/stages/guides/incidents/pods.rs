@@ -14,7 +14,7 @@ use crate::harness::lab::cluster::{
     produce, shell,
 };
 use crate::harness::lab::{LIMIT, Lab, status};
-use crate::harness::process;
+use crate::harness::wait;
 
 const NOT_STARTING: &str = "pod-not-starting.md";
 const OUT_OF_MEMORY: &str = "out-of-memory.md";
@@ -72,7 +72,7 @@ pub fn oom_killed(lab: &Lab) -> Result<()> {
 
     let mut program = File::open(format!("/proc/{}/exe", lab.process(&lab.get(POD)?, "broker")?.pid()))?;
     let mut error = None;
-    process::wait_for_slowly("the broker to be killed twice", LIMIT, || {
+    wait::until_slowly("the broker to be killed twice", LIMIT, || {
         error = while_cached(&mut program, || shell(lab, LARGE_REQUEST).err())?;
         Ok((restarts(lab)? > 1).then_some(()))
     })
@@ -118,7 +118,7 @@ pub fn compacted(lab: &Lab) -> Result<()> {
 
     let compact = r#"{"spec": {"config": {"cleanup.policy": "compact"}}}"#;
     lab.kubectl(&["patch", "kafkatopic/t", "--type=merge", "-p", compact])?;
-    process::wait_for_slowly("the compaction", LIMIT * 5, || {
+    wait::until_slowly("the compaction", LIMIT * 5, || {
         ensure!(restarts(lab)? == 0, "the broker was killed: {}", condition(lab, CLUSTER, "Ready")?);
         Ok((ottla(lab, FIRST_POD, "consume t -B -n 1")?.trim() == "v").then_some(()))
     })?;

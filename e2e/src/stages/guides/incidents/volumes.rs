@@ -9,7 +9,7 @@ use crate::harness::lab::cluster::{
     CLUSTER, FIRST_POD, create_topic, ensure_contains, ensure_records, expect, follow, manifest, produce,
 };
 use crate::harness::lab::{LIMIT, Lab};
-use crate::harness::process;
+use crate::harness::wait;
 
 const PAGE: &str = "volume-problems.md";
 const NOT_EXPANDED: &str = "A volume is not expanded";
@@ -70,7 +70,7 @@ pub fn failing(lab: &Lab) -> Result<()> {
     let affinity = json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [node]}]}});
     with_static_volume(lab, "c", json!({"local": {"path": path}, "nodeAffinity": affinity}))?;
     with_static_volume(lab, "d", json!({"csi": {"driver": "absent.ottla.dev", "volumeHandle": "d"}}))?;
-    let attachment = process::wait_for_slowly("a VolumeAttachment", LIMIT, || {
+    let attachment = wait::until_slowly("a VolumeAttachment", LIMIT, || {
         Ok(lab.kubectl(&["get", "volumeattachments", "-o", "name"])?.lines().next().map(str::to_owned))
     })?;
     patch_status(

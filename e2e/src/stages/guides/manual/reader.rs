@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 
@@ -12,6 +12,7 @@ use crate::harness::kubernetes;
 use crate::harness::lab::Lab;
 use crate::harness::lab::pages::Shell;
 use crate::harness::packaging::dist;
+use crate::harness::wait::{self, Pace};
 
 /// How long a command that changes nothing is repeated. A person is slower than this program, and so sees the status
 /// after it has settled.
@@ -93,17 +94,16 @@ impl<'a> Reader<'a> {
             Action::Run { shown, exit_code } => (shown, *exit_code),
         };
 
-        let deadline = Instant::now() + SETTLING_LIMIT;
-        loop {
+        let mut mismatch = None;
+        wait::poll(Pace::Every(SETTLING_INTERVAL), SETTLING_LIMIT, || {
             let printed = self.run(&step.text, exit_code)?;
-            if shown.as_ref().is_none_or(|shown| output::agrees(shown, &printed, &page.varying)) {
-                return Ok(None);
-            }
-            if !changes_nothing(&step.text) || Instant::now() > deadline {
-                return Ok(Some(printed));
-            }
-            std::thread::sleep(SETTLING_INTERVAL);
-        }
+            let agrees = shown.as_ref().is_none_or(|shown| output::agrees(shown, &printed, &page.varying));
+            mismatch = (!agrees).then_some(printed);
+
+            // Only a command that changes nothing may be repeated.
+            Ok((agrees || !changes_nothing(&step.text)).then_some(()))
+        })?;
+        Ok(mismatch)
     }
 
     /// Returns both streams, as a terminal shows them.

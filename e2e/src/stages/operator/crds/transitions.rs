@@ -5,8 +5,6 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::process::Command;
-use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use serde::Deserialize;
@@ -15,10 +13,10 @@ use serde_json::{Map, Value, json};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Kubernetes;
 use crate::harness::lab::text;
+use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Output};
 use crate::harness::yaml;
 
-const LIMIT: Duration = Duration::from_secs(120);
 /// What the API server prints between the field and the message of a rule.
 const FORBIDDEN: &str = ": Forbidden: ";
 
@@ -123,9 +121,7 @@ impl Cases {
 
 /// The changes that `ottla plan` refuses because of a transition rule.
 fn refusals(context: &Context, old: &str, new: &str) -> Result<Vec<Value>> {
-    let mut command = Command::new(context.cli()?);
-    command.args(["plan", "--from", old, "-f", new, "-o", "json"]);
-    let output = process::run("ottla plan", &mut command, LIMIT)?;
+    let output = Ottla::new(context)?.args(["plan", "--from", old, "-f", new, "-o", "json"]).output()?;
     ensure!(output.status.code() == Some(3), "ottla plan exited with {}: {}", output.status, output.stderr);
 
     let plan: Value = serde_json::from_str(&output.stdout)?;

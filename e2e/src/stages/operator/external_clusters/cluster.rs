@@ -3,93 +3,104 @@
 use anyhow::{Result, ensure};
 use serde_json::json;
 
-use super::lab::{LEGACY, LOGIN, Lab, PASSWORD};
+use super::external_cluster::{ExternalCluster, LEGACY, LOGIN, PASSWORD};
 use super::users::{SCRAM, acls};
 use crate::harness::broker::pki::Authority;
 use crate::harness::kubernetes::operator_fixture::NAMESPACE;
 
-pub(super) fn observe(lab: &mut Lab<'_>) -> Result<()> {
-    lab.admin("topics create same other -p 2 -c retention.ms=5000000")?;
-    lab.kafka_has("topics list", "other")?;
+pub(super) fn observe(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.admin("topics create same other -p 2 -c retention.ms=5000000")?;
+    external.kafka_has("topics list", "other")?;
 
-    lab.without_writes(|lab| {
-        lab.configure("mode: Observe, allowDeletion: [Topics, Configs, Users]")?;
-        lab.apply("KafkaTopic", "same", "adopt: true, partitions: 2, config: {retention.ms: 5000000}")?;
-        lab.apply("KafkaTopic", "other", "adopt: true, partitions: 3")?;
-        lab.apply("KafkaTopic", "absent", "partitions: 1")?;
-        lab.apply("KafkaUser", "watched", &format!("{SCRAM}, {}", acls("same", "Read")))?;
+    external.without_writes(|external| {
+        external.configure("mode: Observe, allowDeletion: [Topics, Configs, Users]")?;
+        external.apply(
+            "KafkaTopic",
+            "same",
+            "adopt: true, partitions: 2, config: {retention.ms: 5000000}",
+        )?;
+        external.apply("KafkaTopic", "other", "adopt: true, partitions: 3")?;
+        external.apply("KafkaTopic", "absent", "partitions: 1")?;
+        external.apply("KafkaUser", "watched", &format!("{SCRAM}, {}", acls("same", "Read")))?;
 
-        lab.expect("okt/same", "Ready", "only observed")?;
-        lab.expect("okt/other", "ObserveOnly", "retention.ms=5000000")?;
-        lab.expect("okt/absent", "ObserveOnly", "creation")?;
-        lab.expect("oku/watched", "ObserveOnly", "ACL")?;
-        ensure!(!lab.kubectl("get secrets")?.contains("watched"), "the user has a Secret that cannot work");
+        external.expect("okt/same", "Ready", "only observed")?;
+        external.expect("okt/other", "ObserveOnly", "retention.ms=5000000")?;
+        external.expect("okt/absent", "ObserveOnly", "creation")?;
+        external.expect("oku/watched", "ObserveOnly", "ACL")?;
+        ensure!(
+            !external.kubectl("get secrets")?.contains("watched"),
+            "the user has a Secret that cannot work"
+        );
 
-        lab.kubectl("delete okt/same okt/other okt/absent oku/watched").map(drop)
+        external.kubectl("delete okt/same okt/other okt/absent oku/watched").map(drop)
     })
 }
 
-pub(super) fn siblings(lab: &mut Lab<'_>) -> Result<()> {
-    lab.set_password("team", PASSWORD)?;
-    lab.admin("acls add --allow team --cluster --topic shared --operation all")?;
-    lab.configure("allowDeletion: [Topics]")?;
-    lab.apply("KafkaTopic", "shared", "partitions: 1")?;
-    lab.expect("okt/shared", "Ready", "")?;
+pub(super) fn siblings(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.set_password("team", PASSWORD)?;
+    external.admin("acls add --allow team --cluster --topic shared --operation all")?;
+    external.configure("allowDeletion: [Topics]")?;
+    external.apply("KafkaTopic", "shared", "partitions: 1")?;
+    external.expect("okt/shared", "Ready", "")?;
 
-    lab.without_writes(|lab| {
+    external.without_writes(|external| {
         let login =
             "authentication: {type: scram-sha-512, username: team, password: {name: legacy, key: password}}";
-        lab.apply_cluster("second", login)?;
-        lab.apply("KafkaTopic", "twin", "cluster: second, topicName: shared, adopt: true")?;
-        lab.apply("KafkaUser", LOGIN, &format!("cluster: second, adopt: true, {}", acls("none", "Read")))?;
-        lab.expect("okt/twin", "TopicTaken", "check/shared")?;
-        lab.expect("oku/ottla", "ReservedName", "")?;
+        external.apply_cluster("second", login)?;
+        external.apply("KafkaTopic", "twin", "cluster: second, topicName: shared, adopt: true")?;
+        external.apply(
+            "KafkaUser",
+            LOGIN,
+            &format!("cluster: second, adopt: true, {}", acls("none", "Read")),
+        )?;
+        external.expect("okt/twin", "TopicTaken", "check/shared")?;
+        external.expect("oku/ottla", "ReservedName", "")?;
 
-        lab.kubectl("delete okt/shared")?;
-        lab.expect("okt/twin", "Ready", "")?;
-        lab.kubectl("delete okt/twin oku/ottla okec/second").map(drop)
+        external.kubectl("delete okt/shared")?;
+        external.expect("okt/twin", "Ready", "")?;
+        external.kubectl("delete okt/twin oku/ottla okec/second").map(drop)
     })
 }
 
-pub(super) fn grants(lab: &mut Lab<'_>) -> Result<()> {
-    lab.kubectl("create namespace shop")?;
-    lab.configure("userNamespaces: [{namespace: shop, prefixes: [shop-]}]")?;
+pub(super) fn grants(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.kubectl("create namespace shop")?;
+    external.configure("userNamespaces: [{namespace: shop, prefixes: [shop-]}]")?;
     let cluster = json!({"cluster": LEGACY, "clusterNamespace": NAMESPACE});
     for topic in ["shop-carts", "bank-loans"] {
-        lab.apply_spec("shop", "KafkaTopic", topic, cluster.clone(), "partitions: 1")?;
+        external.apply_spec("shop", "KafkaTopic", topic, cluster.clone(), "partitions: 1")?;
     }
-    lab.apply_spec("shop", "KafkaUser", "shop-app", cluster, SCRAM)?;
+    external.apply_spec("shop", "KafkaUser", "shop-app", cluster, SCRAM)?;
 
-    lab.expect("-n shop okt/shop-carts", "Ready", "")?;
-    lab.expect("-n shop okt/bank-loans", "NotGranted", "KafkaExternalCluster 'legacy'")?;
-    lab.expect("-n shop oku/shop-app", "Ready", "")?;
+    external.expect("-n shop okt/shop-carts", "Ready", "")?;
+    external.expect("-n shop okt/bank-loans", "NotGranted", "KafkaExternalCluster 'legacy'")?;
+    external.expect("-n shop oku/shop-app", "Ready", "")?;
 
-    lab.without_writes(|lab| {
-        lab.configure("")?;
-        lab.expect("-n shop oku/shop-app", "NotGranted", "not revoked").map(drop)
+    external.without_writes(|external| {
+        external.configure("")?;
+        external.expect("-n shop oku/shop-app", "NotGranted", "not revoked").map(drop)
     })?;
 
-    lab.configure("allowDeletion: [Users]")?;
-    lab.kafka_lacks("users list", "shop-app")
+    external.configure("allowDeletion: [Users]")?;
+    external.kafka_lacks("users list", "shop-app")
 }
 
-pub(super) fn connections(lab: &mut Lab<'_>) -> Result<()> {
-    lab.configure("")?;
-    lab.apply("KafkaTopic", "connected", "partitions: 1")?;
-    lab.expect("okt/connected", "Ready", "")?;
+pub(super) fn connections(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.configure("")?;
+    external.apply("KafkaTopic", "connected", "partitions: 1")?;
+    external.expect("okt/connected", "Ready", "")?;
 
     // The connections that are open would still work.
-    lab.set_password(LOGIN, "changed by the administrator")?;
-    lab.expect("okec/legacy", "LoginFailed", "spec.authentication")?;
-    lab.expect("okt/connected", "ClusterNotReady", "not connected")?;
-    lab.set_password(LOGIN, PASSWORD)?;
+    external.set_password(LOGIN, "changed by the administrator")?;
+    external.expect("okec/legacy", "LoginFailed", "spec.authentication")?;
+    external.expect("okt/connected", "ClusterNotReady", "not connected")?;
+    external.set_password(LOGIN, PASSWORD)?;
 
     let values =
-        json!({"ca": Authority::new("other")?.certificate, "client": lab.kafka.ca.issue("operator")?});
-    lab.apply_credentials("more", &values)?;
-    lab.kubectl("create secret generic unlabelled --from-literal=ca=text")?;
+        json!({"ca": Authority::new("other")?.certificate, "client": external.kafka.ca.issue("operator")?});
+    external.apply_credentials("more", &values)?;
+    external.kubectl("create secret generic unlabelled --from-literal=ca=text")?;
     let other_kafka =
-        format!("bootstrapServers: '{}', tls: null, authentication: null", lab.fixture.bootstrap());
+        format!("bootstrapServers: '{}', tls: null, authentication: null", external.fixture.bootstrap());
     for (fields, reason, text) in [
         ("tls: {ca: {name: more, key: ca}}", "LoginFailed", "spec.tls"),
         ("tls: {ca: {name: absent, key: ca}}", "SecretNotFound", "'absent'"),
@@ -97,38 +108,38 @@ pub(super) fn connections(lab: &mut Lab<'_>) -> Result<()> {
         ("topicPolicies: [{name: broken, namePattern: '('}]", "InvalidSpec", "namePattern"),
         (&other_kafka, "ClusterIdChanged", "no longer"),
     ] {
-        lab.apply_cluster(LEGACY, fields)?;
-        lab.expect("okec/legacy", reason, text)?;
+        external.apply_cluster(LEGACY, fields)?;
+        external.expect("okec/legacy", reason, text)?;
     }
-    let topics = lab.ottla(&format!("topics list -b {}", lab.fixture.bootstrap()), "")?;
+    let topics = external.ottla(&format!("topics list -b {}", external.fixture.bootstrap()), "")?;
     ensure!(!topics.contains("connected"), "the topic was created in the other Kafka");
 
-    lab.admin(
+    external.admin(
         "acls add --allow User:CN=operator,OU=apps --topic connected --operation describe,describeconfigs",
     )?;
     let login =
         "authentication: {type: tls, certificate: {name: more, key: client}, key: {name: more, key: client}}";
-    lab.configure(&format!("bootstrapServers: '{}', {login}", lab.kafka.mutual_tls_address()))?;
-    lab.expect("okt/connected", "Ready", "").map(drop)
+    external.configure(&format!("bootstrapServers: '{}', {login}", external.kafka.mutual_tls_address()))?;
+    external.expect("okt/connected", "Ready", "").map(drop)
 }
 
-pub(super) fn restart_and_deletion(lab: &mut Lab<'_>) -> Result<()> {
-    lab.configure("")?;
-    lab.kubectl("delete okt,oku,okg,oks --all")?;
-    lab.configure("allowDeletion: [Topics, Users]")?;
-    lab.apply("KafkaTopic", "survivor", "partitions: 1")?;
-    lab.apply("KafkaUser", "survivor", SCRAM)?;
-    lab.expect("okt/survivor", "Ready", "")?;
-    lab.expect("oku/survivor", "Ready", "")?;
+pub(super) fn restart_and_deletion(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.configure("")?;
+    external.kubectl("delete okt,oku,okg,oks --all")?;
+    external.configure("allowDeletion: [Topics, Users]")?;
+    external.apply("KafkaTopic", "survivor", "partitions: 1")?;
+    external.apply("KafkaUser", "survivor", SCRAM)?;
+    external.expect("okt/survivor", "Ready", "")?;
+    external.expect("oku/survivor", "Ready", "")?;
 
-    lab.without_writes(|lab| {
-        lab.fixture.kill_operator()?;
-        lab.patch("okt/survivor", "replicas: 1")?;
-        lab.patch("oku/survivor", "quotas: {}")?;
-        lab.fixture.start_operator()?;
-        lab.expect("okt/survivor", "Ready", "")?;
-        lab.expect("oku/survivor", "Ready", "")?;
+    external.without_writes(|external| {
+        external.fixture.kill_operator()?;
+        external.patch("okt/survivor", "replicas: 1")?;
+        external.patch("oku/survivor", "quotas: {}")?;
+        external.fixture.start_operator()?;
+        external.expect("okt/survivor", "Ready", "")?;
+        external.expect("oku/survivor", "Ready", "")?;
 
-        lab.kubectl("delete okec/legacy okt/survivor oku/survivor").map(drop)
+        external.kubectl("delete okec/legacy okt/survivor oku/survivor").map(drop)
     })
 }

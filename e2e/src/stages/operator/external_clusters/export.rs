@@ -1,13 +1,13 @@
 //! Scenarios about `ottla export`.
 
 use std::fs;
-use std::process::Command;
 
 use anyhow::{Result, ensure};
 
+use super::external_cluster::{ExternalCluster, LEGACY, LOGIN, PASSWORD};
 use super::kafka::Version;
-use super::lab::{LEGACY, LIMIT, LOGIN, Lab, PASSWORD};
-use crate::harness::process::{self, Output};
+use crate::harness::ottla::Ottla;
+use crate::harness::process::Output;
 
 /// What an administrator has done over the years.
 const HISTORY: &[&str] = &[
@@ -26,7 +26,7 @@ const HISTORY: &[&str] = &[
 ];
 
 /// The cluster allows every deletion, so a resource that lacked something would delete it.
-pub(super) fn round_trip(lab: &mut Lab<'_>) -> Result<()> {
+pub(super) fn round_trip(external: &mut ExternalCluster<'_>) -> Result<()> {
     let mut resources = vec![
         "okt/order-events",
         "okt/order-events-aa48a773",
@@ -35,23 +35,23 @@ pub(super) fn round_trip(lab: &mut Lab<'_>) -> Result<()> {
         "oku/cn-till-dd3d0502",
         "oku/cn-till-o-shop-608ceda0",
     ];
-    if lab.kafka.version == Version::Oracle {
-        lab.admin("configs set group Idle_Group consumer.session.timeout.ms=50000")?;
+    if external.kafka.version == Version::Oracle {
+        external.admin("configs set group Idle_Group consumer.session.timeout.ms=50000")?;
         resources.push("okg/idle-group-2ce4268d");
     }
 
-    let address = lab.kafka.admin_address();
+    let address = external.kafka.admin_address();
     let for_group =
         ["--bootstrap-server", &address, "--add", "--allow-principal=Group:auditors", "--topic=on"];
-    lab.context.kafka()?.tool("org.apache.kafka.tools.AclCommand", &for_group)?.success("kafka-acls")?;
-    lab.set_password("Old_App", "unknown to the export")?;
+    external.context.kafka()?.tool("org.apache.kafka.tools.AclCommand", &for_group)?.success("kafka-acls")?;
+    external.set_password("Old_App", "unknown to the export")?;
     for command in HISTORY {
-        lab.admin(command)?;
+        external.admin(command)?;
     }
-    lab.kafka_has("quotas list", "batch")?;
+    external.kafka_has("quotas list", "batch")?;
 
-    lab.without_writes(|lab| {
-        let exported = export(lab, LOGIN, &[])?.success("ottla export")?;
+    external.without_writes(|external| {
+        let exported = export(external, LOGIN, &[])?.success("ottla export")?;
         expect_named(
             &exported,
             &[
@@ -66,32 +66,35 @@ pub(super) fn round_trip(lab: &mut Lab<'_>) -> Result<()> {
                 "User:ottla is this login",
             ],
         )?;
-        ensure!(export(lab, LOGIN, &["--strict"])?.status.code() == Some(3), "--strict accepts omissions");
+        ensure!(
+            export(external, LOGIN, &["--strict"])?.status.code() == Some(3),
+            "--strict accepts omissions"
+        );
 
-        let file = lab.context.scratch("export")?.join("kafka.yaml");
+        let file = external.context.scratch("export")?.join("kafka.yaml");
         fs::write(&file, &exported.stdout)?;
-        lab.configure("allowDeletion: [Topics, Configs, Users]")?;
-        let applied = lab.kubectl(&format!("apply -f '{}'", file.display()))?;
+        external.configure("allowDeletion: [Topics, Configs, Users]")?;
+        let applied = external.kubectl(&format!("apply -f '{}'", file.display()))?;
         ensure!(applied.lines().count() == resources.len(), "applied:\n{applied}");
         for resource in &resources {
-            lab.expect(resource, "Ready", "")?;
+            external.expect(resource, "Ready", "")?;
         }
-        let managed = &lab.expect("oku/old-app-069d8451", "Ready", "")?["managed"];
+        let managed = &external.expect("oku/old-app-069d8451", "Ready", "")?["managed"];
         ensure!(*managed == serde_json::json!(["acls", "quotas"]), "the user manages {managed}");
 
-        lab.configure("allowDeletion: [Topics]")?;
-        lab.kubectl(&format!("delete -f '{}'", file.display())).map(drop)
+        external.configure("allowDeletion: [Topics]")?;
+        external.kubectl(&format!("delete -f '{}'", file.display())).map(drop)
     })
 }
 
-pub(super) fn missing_permissions(lab: &mut Lab<'_>) -> Result<()> {
-    lab.set_password("exporter", PASSWORD)?;
-    lab.admin("topics create readable only-listed")?;
-    lab.admin("acls add --allow exporter --topic readable --operation describe,describeconfigs")?;
-    lab.admin("acls add --allow exporter --topic only-listed --operation describe")?;
-    lab.kafka_has("acls list", "only-listed")?;
+pub(super) fn missing_permissions(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.set_password("exporter", PASSWORD)?;
+    external.admin("topics create readable only-listed")?;
+    external.admin("acls add --allow exporter --topic readable --operation describe,describeconfigs")?;
+    external.admin("acls add --allow exporter --topic only-listed --operation describe")?;
+    external.kafka_has("acls list", "only-listed")?;
 
-    let exported = export(lab, "exporter", &[])?;
+    let exported = export(external, "exporter", &[])?;
     ensure!(exported.status.code() == Some(3), "{}", exported.text());
     ensure!(
         exported.stdout.matches("\nkind: ").count() == 1 && exported.stdout.contains("\"readable\""),
@@ -118,9 +121,9 @@ fn expect_named(exported: &Output, omissions: &[&str]) -> Result<()> {
     Ok(())
 }
 
-fn export(lab: &Lab<'_>, user: &str, options: &[&str]) -> Result<Output> {
-    let dir = lab.context.scratch("login")?;
-    fs::write(dir.join("ca.pem"), &lab.kafka.ca.certificate)?;
+fn export(external: &ExternalCluster<'_>, user: &str, options: &[&str]) -> Result<Output> {
+    let dir = external.context.scratch("login")?;
+    fs::write(dir.join("ca.pem"), &external.kafka.ca.certificate)?;
     let properties = format!(
         "security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location=ca.pem\nsasl.mechanism=SCRAM-SHA-512\n\
          sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required \
@@ -128,14 +131,10 @@ fn export(lab: &Lab<'_>, user: &str, options: &[&str]) -> Result<Output> {
     );
     fs::write(dir.join("client.properties"), properties)?;
 
-    let mut command = Command::new(lab.context.cli()?);
-    command.args([
-        "export",
-        "--cluster",
-        LEGACY,
-        "--command-config=client.properties",
-        "-b",
-        &lab.kafka.scram_address(),
-    ]);
-    process::run("ottla export", command.args(options).current_dir(dir), LIMIT)
+    Ottla::new(external.context)?
+        .args(["export", "--cluster", LEGACY, "--command-config=client.properties"])
+        .bootstrap_server(&external.kafka.scram_address())
+        .args(options)
+        .current_dir(dir)
+        .output()
 }

@@ -1,17 +1,18 @@
 //! The Apache Kafka that the operator manages. Its administrator uses a listener without a login.
 
-use std::process::Command;
 use std::{fmt, fs};
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::lab::LIMIT;
+use super::external_cluster::LIMIT;
 use crate::harness::broker::kafka::{self, Kafka};
 use crate::harness::broker::pki::Authority;
 use crate::harness::broker::{self, Volume};
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
+use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Process};
+use crate::harness::wait;
 
 const CLUSTER_ID: &str = "ZXh0ZXJuYWwta2Fma2EtMQ";
 
@@ -99,7 +100,7 @@ impl ExternalKafka {
     }
 
     pub(super) fn wait_until_ready(&self) -> Result<()> {
-        process::wait_for_slowly("Apache Kafka to start", LIMIT, || {
+        wait::until_slowly("Apache Kafka to start", LIMIT, || {
             Ok(broker::ready(self.volume.address()).then_some(()))
         })
         .with_context(|| process::tail(&fs::read_to_string(self.process.log()).unwrap_or_default(), 20))
@@ -120,9 +121,7 @@ impl ExternalKafka {
     /// The metadata records that clients have caused so far.
     pub(super) fn writes(&self, context: &Context) -> Result<Vec<String>> {
         let segment = self.volume.partition("__cluster_metadata", 0).join("00000000000000000000.log");
-        let mut dump = Command::new(context.cli()?);
-        dump.args(["dump-log", "--records"]).arg(segment);
-        let dump = process::run("ottla dump-log", &mut dump, LIMIT)?.success("ottla dump-log")?.stdout;
+        let dump = Ottla::new(context)?.words("dump-log --records").arg(segment).run()?.stdout;
 
         let is_write = |line: &&str| WRITES.iter().any(|record| line.contains(record));
         let writes: Vec<String> = dump.lines().filter(is_write).map(str::to_owned).collect();

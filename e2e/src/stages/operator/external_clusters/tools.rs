@@ -5,20 +5,20 @@ use std::process::Command;
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
-use super::lab::{LEGACY, LIMIT, Lab, PASSWORD};
+use super::external_cluster::{ExternalCluster, LEGACY, LIMIT, PASSWORD};
 use crate::harness::kubernetes::operator_fixture::NAMESPACE;
-use crate::harness::ottla::console::{self, ottla_with_kubectl};
-use crate::harness::process;
+use crate::harness::ottla::{Ottla, console};
+use crate::harness::{process, wait};
 
-pub(super) fn console(lab: &mut Lab<'_>) -> Result<()> {
-    lab.set_password("viewer", PASSWORD)?;
-    lab.admin("acls add --allow viewer --topic shown --group * --cluster --operation all")?;
-    lab.configure("")?;
-    lab.apply("KafkaTopic", "shown", "partitions: 1")?;
-    lab.expect("okt/shown", "Ready", "")?;
+pub(super) fn console(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.set_password("viewer", PASSWORD)?;
+    external.admin("acls add --allow viewer --topic shown --group * --cluster --operation all")?;
+    external.configure("")?;
+    external.apply("KafkaTopic", "shown", "partitions: 1")?;
+    external.expect("okt/shown", "Ready", "")?;
 
     let (_console, session) =
-        console::start(lab.context, lab.fixture.kubernetes(), &[LEGACY, "-n", NAMESPACE])?;
+        console::start(external.context, external.fixture.kubernetes(), &[LEGACY, "-n", NAMESPACE])?;
     let expect = |request: &str, body: Option<Value>, pointer: &str, part: &str| {
         let response = session.call("", request, body)?;
         let found = response.pointer(pointer).is_some_and(|value| value.to_string().contains(part));
@@ -43,7 +43,7 @@ pub(super) fn console(lab: &mut Lab<'_>) -> Result<()> {
         ("topics?q=shown", "/rows/0/owner/kind", "KafkaTopic"),
         ("topic-configs?topic=shown", "", "retention.ms"),
         ("groups", "/rows", "Old_Group"),
-        ("brokers", "", &lab.kafka.scram_address()),
+        ("brokers", "", &external.kafka.scram_address()),
         ("changes", "/operator/external/mode", "Manage"),
         ("changes", "/nodes/0/state", "ready"),
         ("users", "/rows", "viewer"),
@@ -58,22 +58,22 @@ pub(super) fn console(lab: &mut Lab<'_>) -> Result<()> {
         ensure!(response["kind"].is_null(), "{page} fails: {response}");
     }
 
-    lab.configure("mode: Observe")?;
-    process::wait_for_slowly("the console to see the mode", LIMIT, || {
+    external.configure("mode: Observe")?;
+    wait::until_slowly("the console to see the mode", LIMIT, || {
         Ok(expect("clusters", None, "/clusters/0/readOnly", "true").ok())
     })?;
     expect("produce?topic=shown", Some(record), "/message", "only observed")
 }
 
-pub(super) fn status_and_report(lab: &mut Lab<'_>) -> Result<()> {
-    lab.configure("mode: Observe")?;
-    lab.apply("KafkaTopic", "reported", "partitions: 1")?;
-    lab.expect("okt/reported", "ObserveOnly", "")?;
+pub(super) fn status_and_report(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.configure("mode: Observe")?;
+    external.apply("KafkaTopic", "reported", "partitions: 1")?;
+    external.expect("okt/reported", "ObserveOnly", "")?;
 
-    let dir = lab.context.scratch("report")?;
+    let dir = external.context.scratch("report")?;
     let ottla = |arguments: &[&str]| {
-        let mut command = ottla_with_kubectl(lab.context, lab.fixture.kubernetes())?;
-        process::run("ottla", command.args(arguments).args(["-n", NAMESPACE]).current_dir(&dir), LIMIT)
+        let ottla = Ottla::with_kubectl(external.context, external.fixture.kubernetes())?;
+        ottla.args(arguments).args(["-n", NAMESPACE]).current_dir(&dir).output()
     };
     let status = ottla(&["status", LEGACY])?;
     ensure!(status.status.code() == Some(3), "{}", status.text());
@@ -89,5 +89,5 @@ pub(super) fn status_and_report(lab: &mut Lab<'_>) -> Result<()> {
         ensure!(status.stdout.contains(part), "the status lacks '{part}':\n{}", status.stdout);
         ensure!(report.contains(part), "the report lacks '{part}'");
     }
-    lab.kubectl("delete okt/reported").map(drop)
+    external.kubectl("delete okt/reported").map(drop)
 }

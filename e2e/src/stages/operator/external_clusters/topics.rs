@@ -2,81 +2,83 @@
 
 use anyhow::Result;
 
-use super::lab::Lab;
+use super::external_cluster::ExternalCluster;
 
-pub(super) fn adoption_and_deletion(lab: &mut Lab<'_>) -> Result<()> {
-    lab.admin("topics create orders -p 2 -c retention.ms=-1")?;
-    lab.configure("")?;
+pub(super) fn adoption_and_deletion(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.admin("topics create orders -p 2 -c retention.ms=-1")?;
+    external.configure("")?;
 
-    lab.without_writes(|lab| {
-        lab.apply("KafkaTopic", "orders", "partitions: 2")?;
-        lab.expect("okt/orders", "TopicExists", "spec.adopt")?;
+    external.without_writes(|external| {
+        external.apply("KafkaTopic", "orders", "partitions: 2")?;
+        external.expect("okt/orders", "TopicExists", "spec.adopt")?;
 
-        lab.patch("okt/orders", "adopt: true")?;
-        lab.expect("okt/orders", "DeletionNotAllowed", "retention.ms=-1")?;
+        external.patch("okt/orders", "adopt: true")?;
+        external.expect("okt/orders", "DeletionNotAllowed", "retention.ms=-1")?;
 
-        lab.kubectl("delete okt/orders")?;
-        lab.expect_event("orders", "lacks Topics")
+        external.kubectl("delete okt/orders")?;
+        external.expect_event("orders", "lacks Topics")
     })?;
 
-    lab.configure("allowDeletion: [Topics, Configs]")?;
-    lab.apply("KafkaTopic", "orders", "adopt: true, partitions: 3, config: {segment.ms: 7654321}")?;
-    lab.expect("okt/orders", "Ready", "")?;
-    lab.kafka_has("configs describe topic orders", "7654321")?;
-    lab.kafka_lacks("configs describe topic orders", "retention.ms")?;
+    external.configure("allowDeletion: [Topics, Configs]")?;
+    external.apply("KafkaTopic", "orders", "adopt: true, partitions: 3, config: {segment.ms: 7654321}")?;
+    external.expect("okt/orders", "Ready", "")?;
+    external.kafka_has("configs describe topic orders", "7654321")?;
+    external.kafka_lacks("configs describe topic orders", "retention.ms")?;
 
-    lab.kubectl("delete okt/orders")?;
-    lab.kafka_lacks("topics list", "orders")
+    external.kubectl("delete okt/orders")?;
+    external.kafka_lacks("topics list", "orders")
 }
 
-pub(super) fn recreated(lab: &mut Lab<'_>) -> Result<()> {
-    lab.configure("allowDeletion: [Topics]")?;
-    lab.apply("KafkaTopic", "reborn", "adopt: true, partitions: 2")?;
-    lab.expect("okt/reborn", "Ready", "")?;
+pub(super) fn recreated(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.configure("allowDeletion: [Topics]")?;
+    external.apply("KafkaTopic", "reborn", "adopt: true, partitions: 2")?;
+    external.expect("okt/reborn", "Ready", "")?;
 
-    lab.fixture.stop_operator()?;
-    lab.admin("topics delete reborn")?;
-    lab.admin("topics create reborn -p 1")?;
+    external.fixture.stop_operator()?;
+    external.admin("topics delete reborn")?;
+    external.admin("topics create reborn -p 1")?;
 
-    lab.without_writes(|lab| {
-        lab.fixture.start_operator()?;
-        lab.expect("okt/reborn", "TopicReplaced", "created again")?;
+    external.without_writes(|external| {
+        external.fixture.start_operator()?;
+        external.expect("okt/reborn", "TopicReplaced", "created again")?;
 
-        lab.kubectl("delete okt/reborn")?;
-        lab.expect_event("reborn", "not the one")
+        external.kubectl("delete okt/reborn")?;
+        external.expect_event("reborn", "not the one")
     })
 }
 
-pub(super) fn another_manager(lab: &mut Lab<'_>) -> Result<()> {
+pub(super) fn another_manager(external: &mut ExternalCluster<'_>) -> Result<()> {
     let describe = "configs describe topic contested";
     let interfere = "configs set topic contested retention.ms=2222222";
-    lab.configure("")?;
-    lab.apply("KafkaTopic", "contested", "config: {retention.ms: 1111111}")?;
-    lab.expect("okt/contested", "Ready", "")?;
+    external.configure("")?;
+    external.apply("KafkaTopic", "contested", "config: {retention.ms: 1111111}")?;
+    external.expect("okt/contested", "Ready", "")?;
 
     for _ in 0..3 {
-        lab.admin(interfere)?;
-        lab.trigger()?;
-        lab.kafka_has(describe, "1111111")?;
+        external.admin(interfere)?;
+        external.trigger()?;
+        external.kafka_has(describe, "1111111")?;
     }
 
-    lab.admin(interfere)?;
-    lab.without_writes(|lab| {
-        lab.trigger()?;
-        lab.expect("okt/contested", "ManagerConflict", "retention.ms set to 1111111 (was 2222222)").map(drop)
+    external.admin(interfere)?;
+    external.without_writes(|external| {
+        external.trigger()?;
+        external
+            .expect("okt/contested", "ManagerConflict", "retention.ms set to 1111111 (was 2222222)")
+            .map(drop)
     })?;
 
-    lab.patch("okt/contested", "config: {retention.ms: 3333333}")?;
-    lab.expect("okt/contested", "Ready", "")?;
-    lab.kafka_has(describe, "3333333")
+    external.patch("okt/contested", "config: {retention.ms: 3333333}")?;
+    external.expect("okt/contested", "Ready", "")?;
+    external.kafka_has(describe, "3333333")
 }
 
-pub(super) fn refusals(lab: &mut Lab<'_>) -> Result<()> {
-    lab.configure("")?;
-    lab.admin("topics create hidden opaque single")?;
-    lab.admin("acls add --deny ottla --topic hidden --operation all")?;
-    lab.admin("acls add --deny ottla --topic opaque --operation describeconfigs")?;
-    lab.admin("acls add --deny ottla --topic forbidden --operation create")?;
+pub(super) fn refusals(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.configure("")?;
+    external.admin("topics create hidden opaque single")?;
+    external.admin("acls add --deny ottla --topic hidden --operation all")?;
+    external.admin("acls add --deny ottla --topic opaque --operation describeconfigs")?;
+    external.admin("acls add --deny ottla --topic forbidden --operation create")?;
 
     let cases = [
         ("hidden", "adopt: true", "PermissionDenied", "Describe"),
@@ -89,45 +91,45 @@ pub(super) fn refusals(lab: &mut Lab<'_>) -> Result<()> {
         ("healthy", "partitions: 1", "Ready", ""),
     ];
     // After a start, they are all in one batch.
-    lab.fixture.stop_operator()?;
+    external.fixture.stop_operator()?;
     for (name, fields, ..) in cases {
-        lab.apply("KafkaTopic", name, fields)?;
+        external.apply("KafkaTopic", name, fields)?;
     }
-    lab.fixture.start_operator()?;
+    external.fixture.start_operator()?;
     for (name, _, reason, text) in cases {
-        lab.expect(&format!("okt/{name}"), reason, text)?;
+        external.expect(&format!("okt/{name}"), reason, text)?;
     }
 
     // A failed creation gives the resource no claim to the topic that another client creates.
-    lab.admin("topics create forbidden -c retention.ms=-1")?;
-    lab.without_writes(|lab| {
-        lab.configure("allowDeletion: [Topics, Configs]")?;
-        lab.expect("okt/forbidden", "TopicExists", "")?;
-        lab.kubectl("delete okt hidden opaque forbidden unknown-key own-key restored single").map(drop)
+    external.admin("topics create forbidden -c retention.ms=-1")?;
+    external.without_writes(|external| {
+        external.configure("allowDeletion: [Topics, Configs]")?;
+        external.expect("okt/forbidden", "TopicExists", "")?;
+        external.kubectl("delete okt hidden opaque forbidden unknown-key own-key restored single").map(drop)
     })
 }
 
-pub(super) fn policies(lab: &mut Lab<'_>) -> Result<()> {
+pub(super) fn policies(external: &mut ExternalCluster<'_>) -> Result<()> {
     let policy = "{name: small, prefixes: [small-], partitions: {max: 2}, config: [{name: retention.ms, max: 3600000}], \
                   totals: {topics: 2}, allowDeletion: false}";
     let brief = "config: {retention.ms: 3600000}";
-    lab.configure(&format!("allowDeletion: [Topics, Configs], topicPolicies: [{policy}]"))?;
+    external.configure(&format!("allowDeletion: [Topics, Configs], topicPolicies: [{policy}]"))?;
 
-    lab.apply("KafkaTopic", "small-a", "partitions: 1")?;
-    lab.expect("okt/small-a", "PolicyViolation", "the cluster's default")?;
-    lab.apply("KafkaTopic", "small-a", brief)?;
-    lab.expect("okt/small-a", "Ready", "")?;
-    lab.admin("topics create small-by-hand -p 5")?;
+    external.apply("KafkaTopic", "small-a", "partitions: 1")?;
+    external.expect("okt/small-a", "PolicyViolation", "the cluster's default")?;
+    external.apply("KafkaTopic", "small-a", brief)?;
+    external.expect("okt/small-a", "Ready", "")?;
+    external.admin("topics create small-by-hand -p 5")?;
 
-    lab.without_writes(|lab| {
-        lab.apply("KafkaTopic", "small-a", &format!("partitions: 3, {brief}"))?;
-        lab.expect("okt/small-a", "PolicyViolation", "the maximum is 2")?;
-        lab.apply("KafkaTopic", "small-a", "partitions: 1")?;
-        lab.expect("okt/small-a", "PolicyViolation", "retention.ms is 604800000")?;
-        lab.apply("KafkaTopic", "small-b", brief)?;
-        lab.expect("okt/small-b", "PolicyViolation", "total of topics")?;
+    external.without_writes(|external| {
+        external.apply("KafkaTopic", "small-a", &format!("partitions: 3, {brief}"))?;
+        external.expect("okt/small-a", "PolicyViolation", "the maximum is 2")?;
+        external.apply("KafkaTopic", "small-a", "partitions: 1")?;
+        external.expect("okt/small-a", "PolicyViolation", "retention.ms is 604800000")?;
+        external.apply("KafkaTopic", "small-b", brief)?;
+        external.expect("okt/small-b", "PolicyViolation", "total of topics")?;
 
-        lab.kubectl("delete okt small-a small-b")?;
-        lab.expect_event("small-a", "TopicRetained")
+        external.kubectl("delete okt small-a small-b")?;
+        external.expect_event("small-a", "TopicRetained")
     })
 }

@@ -2,8 +2,8 @@
 
 use anyhow::{Result, ensure};
 
-use super::lab::{CLUSTER_ACLS, LIMIT, LOGIN, Lab};
-use crate::harness::process;
+use super::external_cluster::{CLUSTER_ACLS, ExternalCluster, LIMIT, LOGIN};
+use crate::harness::wait;
 
 pub(super) const SCRAM: &str = "authentication: {type: scram-sha-512}";
 
@@ -14,134 +14,134 @@ pub(super) fn acls(topic: &str, operations: &str) -> String {
     )
 }
 
-pub(super) fn creation_and_deletion(lab: &mut Lab<'_>) -> Result<()> {
-    lab.configure("")?;
-    lab.apply("KafkaTopic", "invoices", "partitions: 1")?;
-    lab.apply(
+pub(super) fn creation_and_deletion(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.configure("")?;
+    external.apply("KafkaTopic", "invoices", "partitions: 1")?;
+    external.apply(
         "KafkaUser",
         "billing",
         &format!("{SCRAM}, {}, quotas: {{producerByteRate: 123456}}", acls("invoices", "Write")),
     )?;
-    lab.expect("okt/invoices", "Ready", "")?;
-    lab.expect("oku/billing", "Ready", "")?;
-    produce_as(lab, "billing", "invoices")?;
+    external.expect("okt/invoices", "Ready", "")?;
+    external.expect("oku/billing", "Ready", "")?;
+    produce_as(external, "billing", "invoices")?;
 
-    lab.without_writes(|lab| {
-        lab.apply("KafkaUser", "billing", SCRAM)?;
-        lab.expect("oku/billing", "DeletionNotAllowed", "the quota producer_byte_rate").map(drop)
+    external.without_writes(|external| {
+        external.apply("KafkaUser", "billing", SCRAM)?;
+        external.expect("oku/billing", "DeletionNotAllowed", "the quota producer_byte_rate").map(drop)
     })?;
 
-    lab.configure("allowDeletion: [Users]")?;
-    lab.expect("oku/billing", "Ready", "")?;
-    lab.kafka_lacks("acls list", "billing")?;
+    external.configure("allowDeletion: [Users]")?;
+    external.expect("oku/billing", "Ready", "")?;
+    external.kafka_lacks("acls list", "billing")?;
 
-    lab.kubectl("delete oku/billing")?;
-    lab.kafka_lacks("users list", "billing")
+    external.kubectl("delete oku/billing")?;
+    external.kafka_lacks("users list", "billing")
 }
 
-pub(super) fn adoption(lab: &mut Lab<'_>) -> Result<()> {
-    lab.set_password("veteran", "known-to-clients")?;
-    lab.admin("topics create archive")?;
-    lab.admin("acls add --allow veteran --topic archive --operation write")?;
-    lab.configure("")?;
+pub(super) fn adoption(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.set_password("veteran", "known-to-clients")?;
+    external.admin("topics create archive")?;
+    external.admin("acls add --allow veteran --topic archive --operation write")?;
+    external.configure("")?;
 
-    lab.without_writes(|lab| {
-        lab.apply("KafkaUser", "veteran", &acls("archive", "Write"))?;
-        lab.expect("oku/veteran", "UserExists", "spec.adopt")?;
-        lab.patch("oku/veteran", "adopt: true")?;
-        lab.expect("oku/veteran", "Ready", "")?;
-        lab.patch("oku/veteran", SCRAM)?;
-        lab.expect("oku/veteran", "PasswordUnknown", "valueFrom").map(drop)
+    external.without_writes(|external| {
+        external.apply("KafkaUser", "veteran", &acls("archive", "Write"))?;
+        external.expect("oku/veteran", "UserExists", "spec.adopt")?;
+        external.patch("oku/veteran", "adopt: true")?;
+        external.expect("oku/veteran", "Ready", "")?;
+        external.patch("oku/veteran", SCRAM)?;
+        external.expect("oku/veteran", "PasswordUnknown", "valueFrom").map(drop)
     })?;
 
-    lab.kubectl("create secret generic given --from-literal=password=known-to-clients")?;
-    lab.patch(
+    external.kubectl("create secret generic given --from-literal=password=known-to-clients")?;
+    external.patch(
         "oku/veteran",
         "authentication: {password: {valueFrom: {secretKeyRef: {name: given, key: password}}}}",
     )?;
-    lab.expect("oku/veteran", "Ready", "")?;
-    ensure!(lab.secret_value("veteran", "password")? == "known-to-clients", "the password has changed");
-    produce_as(lab, "veteran", "archive")?;
+    external.expect("oku/veteran", "Ready", "")?;
+    ensure!(external.secret_value("veteran", "password")? == "known-to-clients", "the password has changed");
+    produce_as(external, "veteran", "archive")?;
 
-    lab.without_writes(|lab| {
-        lab.kubectl("delete oku/veteran")?;
-        lab.expect_event("veteran", "lacks Users")
+    external.without_writes(|external| {
+        external.kubectl("delete oku/veteran")?;
+        external.expect_event("veteran", "lacks Users")
     })
 }
 
-pub(super) fn kept_password(lab: &mut Lab<'_>) -> Result<()> {
-    lab.configure("")?;
-    lab.apply("KafkaUser", "careless", SCRAM)?;
-    lab.expect("oku/careless", "Ready", "")?;
+pub(super) fn kept_password(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.configure("")?;
+    external.apply("KafkaUser", "careless", SCRAM)?;
+    external.expect("oku/careless", "Ready", "")?;
 
-    lab.without_writes(|lab| {
-        lab.patch("oku/careless", "authentication: null")?;
-        lab.expect("oku/careless", "DeletionNotAllowed", "the password")?;
-        lab.patch("oku/careless", SCRAM)?;
-        lab.expect("oku/careless", "Ready", "")?;
+    external.without_writes(|external| {
+        external.patch("oku/careless", "authentication: null")?;
+        external.expect("oku/careless", "DeletionNotAllowed", "the password")?;
+        external.patch("oku/careless", SCRAM)?;
+        external.expect("oku/careless", "Ready", "")?;
 
-        lab.kubectl("delete secret careless")?;
-        lab.trigger()?;
-        lab.expect("oku/careless", "PasswordUnknown", "valueFrom")?;
-        lab.kubectl("delete oku/careless")?;
+        external.kubectl("delete secret careless")?;
+        external.trigger()?;
+        external.expect("oku/careless", "PasswordUnknown", "valueFrom")?;
+        external.kubectl("delete oku/careless")?;
 
-        lab.kubectl("create secret generic echoed '--from-literal=password=text\n'")?;
+        external.kubectl("create secret generic echoed '--from-literal=password=text\n'")?;
         let given = "password: {valueFrom: {secretKeyRef: {name: echoed, key: password}}}";
-        lab.apply(
+        external.apply(
             "KafkaUser",
             "careless",
             &format!("adopt: true, authentication: {{type: scram-sha-512, {given}}}"),
         )?;
-        lab.expect("oku/careless", "PasswordUnknown", "line break").map(drop)
+        external.expect("oku/careless", "PasswordUnknown", "line break").map(drop)
     })
 }
 
-pub(super) fn reserved(lab: &mut Lab<'_>) -> Result<()> {
-    lab.configure("allowDeletion: [Users]")?;
-    lab.apply("KafkaUser", "promoted", SCRAM)?;
-    lab.expect("oku/promoted", "Ready", "")?;
+pub(super) fn reserved(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.configure("allowDeletion: [Users]")?;
+    external.apply("KafkaUser", "promoted", SCRAM)?;
+    external.expect("oku/promoted", "Ready", "")?;
 
-    lab.without_writes(|lab| {
-        lab.configure("allowDeletion: [Users], reservedUsers: ['User:promoted']")?;
-        lab.apply("KafkaUser", LOGIN, &format!("adopt: true, {}", acls("none", "Read")))?;
-        lab.apply("KafkaUser", "certified", "authentication: {type: tls}")?;
+    external.without_writes(|external| {
+        external.configure("allowDeletion: [Users], reservedUsers: ['User:promoted']")?;
+        external.apply("KafkaUser", LOGIN, &format!("adopt: true, {}", acls("none", "Read")))?;
+        external.apply("KafkaUser", "certified", "authentication: {type: tls}")?;
         let copied = "authentication: {type: scram-sha-512, password: {valueFrom: {secretKeyRef: {name: legacy, key: password}}}}";
-        lab.apply("KafkaUser", "copycat", copied)?;
+        external.apply("KafkaUser", "copycat", copied)?;
 
-        lab.expect("oku/promoted", "ReservedName", "not revoked")?;
-        lab.expect("oku/ottla", "ReservedName", "the login")?;
-        lab.expect("oku/certified", "NeedsOttla", "tls-external")?;
-        lab.expect("oku/copycat", "PasswordForbidden", "'legacy'")?;
-        lab.kubectl("delete oku promoted ottla certified copycat").map(drop)
+        external.expect("oku/promoted", "ReservedName", "not revoked")?;
+        external.expect("oku/ottla", "ReservedName", "the login")?;
+        external.expect("oku/certified", "NeedsOttla", "tls-external")?;
+        external.expect("oku/copycat", "PasswordForbidden", "'legacy'")?;
+        external.kubectl("delete oku promoted ottla certified copycat").map(drop)
     })
 }
 
 /// As in a hosted service, which offers some of the APIs for users, or none.
-pub(super) fn missing_permissions(lab: &mut Lab<'_>) -> Result<()> {
-    lab.configure("")?;
-    lab.admin("acls remove --allow ottla --cluster --operation describeconfigs,alterconfigs")?;
-    lab.apply("KafkaUser", "limited", "quotas: {producerByteRate: 1000}")?;
-    lab.apply("KafkaUser", "reader", &acls("hosted", "Read"))?;
-    lab.expect("oku/limited", "PermissionDenied", "quotas")?;
-    lab.expect("oku/reader", "Ready", "")?;
+pub(super) fn missing_permissions(external: &mut ExternalCluster<'_>) -> Result<()> {
+    external.configure("")?;
+    external.admin("acls remove --allow ottla --cluster --operation describeconfigs,alterconfigs")?;
+    external.apply("KafkaUser", "limited", "quotas: {producerByteRate: 1000}")?;
+    external.apply("KafkaUser", "reader", &acls("hosted", "Read"))?;
+    external.expect("oku/limited", "PermissionDenied", "quotas")?;
+    external.expect("oku/reader", "Ready", "")?;
 
-    lab.admin("acls remove --allow ottla --cluster --operation describe,alter")?;
-    lab.trigger()?;
-    lab.apply("KafkaTopic", "hosted", "partitions: 1")?;
-    lab.expect("oku/reader", "PermissionDenied", "ACLs")?;
-    lab.expect("okt/hosted", "Ready", "")?;
+    external.admin("acls remove --allow ottla --cluster --operation describe,alter")?;
+    external.trigger()?;
+    external.apply("KafkaTopic", "hosted", "partitions: 1")?;
+    external.expect("oku/reader", "PermissionDenied", "ACLs")?;
+    external.expect("okt/hosted", "Ready", "")?;
 
-    lab.admin(&format!("acls add {CLUSTER_ACLS}"))?;
-    lab.expect("oku/limited", "Ready", "").map(drop)
+    external.admin(&format!("acls add {CLUSTER_ACLS}"))?;
+    external.expect("oku/limited", "Ready", "").map(drop)
 }
 
 /// Writes a record with nothing but the user's Secret. The broker learns of a new password shortly after its controller.
-fn produce_as(lab: &Lab<'_>, user: &str, topic: &str) -> Result<()> {
-    let properties = lab.context.scratch("user")?.join("client.properties");
-    std::fs::write(&properties, lab.secret_value(user, "client.properties")?)?;
+fn produce_as(external: &ExternalCluster<'_>, user: &str, topic: &str) -> Result<()> {
+    let properties = external.context.scratch("user")?.join("client.properties");
+    std::fs::write(&properties, external.secret_value(user, "client.properties")?)?;
 
     let command = format!("produce {topic} --command-config {}", properties.display());
-    process::wait_for_slowly(&format!("{user} to write a record"), LIMIT, || {
-        Ok(lab.ottla(&command, "record\n").ok().map(drop))
+    wait::until_slowly(&format!("{user} to write a record"), LIMIT, || {
+        Ok(external.ottla(&command, "record\n").ok().map(drop))
     })
 }

@@ -4,9 +4,9 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::{LIMIT, Lab};
+use super::{LIMIT, ReconciledCluster};
 use crate::harness::kubernetes::operator_fixture::NAMESPACE;
-use crate::harness::process;
+use crate::harness::wait;
 
 const PVC: &str = "persistentvolumeclaim";
 const PDB: &str = "poddisruptionbudget";
@@ -28,7 +28,7 @@ fn owner_kinds(object: &Value) -> Vec<&str> {
     owners.filter_map(|owner| owner["kind"].as_str()).collect()
 }
 
-impl Lab {
+impl ReconciledCluster {
     fn apply_cluster(&self, name: &str, policy: &str, pools: &[Value]) -> Result<()> {
         let listeners = json!([{"name": "internal", "port": 9092, "type": "internal"}]);
         let cluster = json!({
@@ -42,7 +42,9 @@ impl Lab {
 
     fn patch(&self, kind: &str, name: &str, patch: &Value, options: &[&str]) -> Result<()> {
         let patch = patch.to_string();
-        self.kubectl(&[&["patch", kind, name, "--type=merge", "-p", &patch], options].concat()).map(drop)
+        self.fixture
+            .kubectl(&[&["patch", kind, name, "--type=merge", "-p", &patch], options].concat())
+            .map(drop)
     }
 
     /// Waits for a pod and marks it `Running`. The StatefulSet controller recreates the PVCs of a `Pending` pod.
@@ -72,16 +74,17 @@ impl Lab {
         self.apply_cluster(cluster, "Retain", &[combined(pool, 1)])?;
         self.run_pod(&format!("{cluster}-{pool}-0"))?;
         let claim = format!("data-{cluster}-{pool}-0");
-        self.kubectl(&["annotate", PVC, &claim, "ottla.dev/formed=true"])?;
+        self.fixture.kubectl(&["annotate", PVC, &claim, "ottla.dev/formed=true"])?;
         self.object(PVC, &claim)
     }
 
     /// Deletes a cluster, and waits until the garbage collector has deleted its dependents.
     fn delete_in_foreground(&self, cluster: &str) -> Result<()> {
-        self.kubectl(&["delete", "kafkacluster", cluster, "--cascade=foreground"])?;
+        self.fixture.kubectl(&["delete", "kafkacluster", cluster, "--cascade=foreground"])?;
         let selector = format!("--selector=ottla.dev/cluster={cluster}");
-        process::wait_for_slowly("the deletion of the cluster's objects", LIMIT, || {
+        wait::until_slowly("the deletion of the cluster's objects", LIMIT, || {
             Ok(self
+                .fixture
                 .kubectl(&["get", "statefulset,pod,secret", &selector, "-o", "name"])?
                 .is_empty()
                 .then_some(()))
@@ -98,70 +101,70 @@ impl Lab {
     }
 }
 
-pub fn stateful_set_deleted(lab: &mut Lab) -> Result<()> {
+pub fn stateful_set_deleted(reconciled: &mut ReconciledCluster) -> Result<()> {
     const CLAIM: &str = "data-owned-nodes-0";
-    let apply = |policy| lab.apply_cluster("owned", policy, &[combined("nodes", 1)]);
+    let apply = |policy| reconciled.apply_cluster("owned", policy, &[combined("nodes", 1)]);
     apply("Delete")?;
-    lab.run_pod("owned-nodes-0")?;
-    let claim = lab.wait_owners(CLAIM, &["KafkaCluster"])?;
+    reconciled.run_pod("owned-nodes-0")?;
+    let claim = reconciled.wait_owners(CLAIM, &["KafkaCluster"])?;
     let options = &claim["metadata"]["annotations"]["argocd.argoproj.io/sync-options"];
     ensure!(options == "Prune=false,Delete=false", "the PVC has the Argo CD sync options {options}");
     for cascade in ["--cascade=background", "--cascade=foreground", "--cascade=orphan"] {
-        let before = uid(&lab.object("statefulset", "owned-nodes")?);
-        lab.kubectl(&["delete", "statefulset", "owned-nodes", cascade, "--wait=false"])?;
-        let set = uid(&lab.wait("statefulset", "owned-nodes", |set| uid(set) != before)?);
-        lab.wait("pod", "owned-nodes-0", |pod| pod["metadata"]["ownerReferences"][0]["uid"] == set)?;
-        lab.run_pod("owned-nodes-0")?;
-        lab.ensure_unchanged(&claim).context(cascade)?;
+        let before = uid(&reconciled.object("statefulset", "owned-nodes")?);
+        reconciled.fixture.kubectl(&["delete", "statefulset", "owned-nodes", cascade, "--wait=false"])?;
+        let set = uid(&reconciled.wait("statefulset", "owned-nodes", |set| uid(set) != before)?);
+        reconciled.wait("pod", "owned-nodes-0", |pod| pod["metadata"]["ownerReferences"][0]["uid"] == set)?;
+        reconciled.run_pod("owned-nodes-0")?;
+        reconciled.ensure_unchanged(&claim).context(cascade)?;
     }
 
-    lab.kubectl(&["delete", "kafkacluster", "owned", "--cascade=orphan"])?;
+    reconciled.fixture.kubectl(&["delete", "kafkacluster", "owned", "--cascade=orphan"])?;
     apply("Delete")?;
     ensure!(
-        uid(&lab.wait_owners(CLAIM, &["KafkaCluster"])?) == uid(&claim),
+        uid(&reconciled.wait_owners(CLAIM, &["KafkaCluster"])?) == uid(&claim),
         "orphan deletion deleted the PVC"
     );
     apply("Retain")?;
-    let claim = lab.wait_owners(CLAIM, &[])?;
-    lab.delete_in_foreground("owned")?;
-    lab.ensure_unchanged(&claim)?;
+    let claim = reconciled.wait_owners(CLAIM, &[])?;
+    reconciled.delete_in_foreground("owned")?;
+    reconciled.ensure_unchanged(&claim)?;
 
     apply("Delete")?;
-    lab.run_pod("owned-nodes-0")?;
-    lab.wait_owners(CLAIM, &["KafkaCluster"])?;
-    lab.delete_in_foreground("owned")?;
-    lab.wait_gone(PVC, CLAIM)
+    reconciled.run_pod("owned-nodes-0")?;
+    reconciled.wait_owners(CLAIM, &["KafkaCluster"])?;
+    reconciled.delete_in_foreground("owned")?;
+    reconciled.wait_gone(PVC, CLAIM)
 }
 
 /// Earlier operator versions implement `deletionPolicy: Delete` with the StatefulSet's `whenDeleted: Delete`.
-pub fn migrated(lab: &mut Lab) -> Result<()> {
+pub fn migrated(reconciled: &mut ReconciledCluster) -> Result<()> {
     const CLAIM: &str = "data-old-nodes-0";
-    lab.apply_cluster("old", "Retain", &[combined("nodes", 1)])?;
-    let pod = lab.run_pod("old-nodes-0")?;
-    lab.fixture.stop_operator()?;
-    let downgraded = give_pvc_to_stateful_set(lab, CLAIM);
-    lab.fixture.start_operator()?;
+    reconciled.apply_cluster("old", "Retain", &[combined("nodes", 1)])?;
+    let pod = reconciled.run_pod("old-nodes-0")?;
+    reconciled.fixture.stop_operator()?;
+    let downgraded = give_pvc_to_stateful_set(reconciled, CLAIM);
+    reconciled.fixture.start_operator()?;
     let before = downgraded?;
 
-    lab.wait_owners(CLAIM, &["KafkaCluster"])?;
-    lab.wait(PVC, CLAIM, |claim| {
+    reconciled.wait_owners(CLAIM, &["KafkaCluster"])?;
+    reconciled.wait(PVC, CLAIM, |claim| {
         claim["metadata"]["annotations"]["argocd.argoproj.io/sync-options"].is_string()
     })?;
-    let set = lab.object("statefulset", "old-nodes")?;
+    let set = reconciled.object("statefulset", "old-nodes")?;
     let retention = &set["spec"]["persistentVolumeClaimRetentionPolicy"];
     ensure!(retention["whenDeleted"] == "Retain", "the StatefulSet has {retention}");
     ensure!(set["spec"]["template"] == before["spec"]["template"], "the pod template changed");
-    ensure!(uid(&lab.object("pod", "old-nodes-0")?) == uid(&pod), "the pod was restarted");
-    lab.delete_in_foreground("old")?;
-    lab.wait_gone(PVC, CLAIM)
+    ensure!(uid(&reconciled.object("pod", "old-nodes-0")?) == uid(&pod), "the pod was restarted");
+    reconciled.delete_in_foreground("old")?;
+    reconciled.wait_gone(PVC, CLAIM)
 }
 
 /// Returns the StatefulSet.
-fn give_pvc_to_stateful_set(lab: &Lab, claim: &str) -> Result<Value> {
-    lab.apply_cluster("old", "Delete", &[combined("nodes", 1)])?;
-    lab.kubectl(&["annotate", PVC, claim, "argocd.argoproj.io/sync-options-"])?;
+fn give_pvc_to_stateful_set(reconciled: &ReconciledCluster, claim: &str) -> Result<Value> {
+    reconciled.apply_cluster("old", "Delete", &[combined("nodes", 1)])?;
+    reconciled.fixture.kubectl(&["annotate", PVC, claim, "argocd.argoproj.io/sync-options-"])?;
     // The field has to belong to the operator's server-side apply, so the whole spec is applied in its name.
-    let mut set = lab.object("statefulset", "old-nodes")?;
+    let mut set = reconciled.object("statefulset", "old-nodes")?;
     set["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] = json!("Delete");
 
     let metadata = &set["metadata"];
@@ -174,56 +177,56 @@ fn give_pvc_to_stateful_set(lab: &Lab, claim: &str) -> Result<Value> {
 
     let file = tempfile::NamedTempFile::new()?;
     std::fs::write(&file, manifest.to_string())?;
-    lab.kubectl(&[
+    reconciled.fixture.kubectl(&[
         "apply",
         "--server-side",
         "--field-manager=ottla-operator",
         "-f",
         &file.path().to_string_lossy(),
     ])?;
-    lab.wait_owners(claim, &["StatefulSet"])?;
+    reconciled.wait_owners(claim, &["StatefulSet"])?;
     Ok(set)
 }
 
-pub fn name_collision(lab: &mut Lab) -> Result<()> {
+pub fn name_collision(reconciled: &mut ReconciledCluster) -> Result<()> {
     const SET: &str = "shop-eu-nodes";
-    let claim = lab.create_with_data("shop", "eu-nodes")?;
-    let set = lab.object("statefulset", SET)?;
+    let claim = reconciled.create_with_data("shop", "eu-nodes")?;
+    let set = reconciled.object("statefulset", SET)?;
     let mut larger = combined("nodes", 1);
     larger["storage"]["size"] = json!("5Gi");
-    lab.apply_cluster("shop-eu", "Delete", &[larger])?;
-    let message = lab.wait_stalled("shop-eu", "NameTaken")?;
+    reconciled.apply_cluster("shop-eu", "Delete", &[larger])?;
+    let message = reconciled.wait_stalled("shop-eu", "NameTaken")?;
     ensure!(message.contains("belongs to KafkaCluster shop,") && !message.contains("data-"), "{message}");
-    ensure!(lab.object("statefulset", SET)?["spec"] == set["spec"], "the StatefulSet of shop changed");
+    ensure!(reconciled.object("statefulset", SET)?["spec"] == set["spec"], "the StatefulSet of shop changed");
 
-    lab.delete_in_foreground("shop")?;
+    reconciled.delete_in_foreground("shop")?;
     // The objects of `shop` trigger no reconciliation of `shop-eu`, which would otherwise be retried after 10 s.
-    lab.kubectl(&["annotate", "kafkacluster", "shop-eu", "example.com/retry=1"])?;
-    let message = lab.wait_stalled("shop-eu", "ForeignVolume")?;
+    reconciled.fixture.kubectl(&["annotate", "kafkacluster", "shop-eu", "example.com/retry=1"])?;
+    let message = reconciled.wait_stalled("shop-eu", "ForeignVolume")?;
     ensure!(message.contains("data-shop-eu-nodes-0"), "{message}");
-    ensure!(lab.find("statefulset", SET)?.is_none(), "shop-eu mounts the PVC of shop");
-    lab.delete_in_foreground("shop-eu")?;
-    lab.ensure_unchanged(&claim)
+    ensure!(reconciled.find("statefulset", SET)?.is_none(), "shop-eu mounts the PVC of shop");
+    reconciled.delete_in_foreground("shop-eu")?;
+    reconciled.ensure_unchanged(&claim)
 }
 
-pub fn renamed_pool(lab: &mut Lab) -> Result<()> {
-    let claim = lab.create_with_data("renamed", "nodes")?;
-    lab.kubectl(&["delete", "kafkacluster", "renamed"])?;
-    lab.apply_cluster("renamed", "Delete", &[combined("main", 1)])?;
-    let message = lab.wait_stalled("renamed", "OrphanedVolume")?;
+pub fn renamed_pool(reconciled: &mut ReconciledCluster) -> Result<()> {
+    let claim = reconciled.create_with_data("renamed", "nodes")?;
+    reconciled.fixture.kubectl(&["delete", "kafkacluster", "renamed"])?;
+    reconciled.apply_cluster("renamed", "Delete", &[combined("main", 1)])?;
+    let message = reconciled.wait_stalled("renamed", "OrphanedVolume")?;
     ensure!(message.contains("data-renamed-nodes-0") && message.contains("pool nodes"), "{message}");
-    ensure!(lab.find("statefulset", "renamed-main")?.is_none(), "the cluster starts without its data");
-    lab.delete_in_foreground("renamed")?;
-    lab.ensure_unchanged(&claim)?;
+    ensure!(reconciled.find("statefulset", "renamed-main")?.is_none(), "the cluster starts without its data");
+    reconciled.delete_in_foreground("renamed")?;
+    reconciled.ensure_unchanged(&claim)?;
 
-    lab.apply_cluster("renamed", "Retain", &[combined("nodes", 1)])?;
+    reconciled.apply_cluster("renamed", "Retain", &[combined("nodes", 1)])?;
     let id = &claim["metadata"]["annotations"]["ottla.dev/cluster-id"];
-    lab.wait("kafkacluster", "renamed", |cluster| cluster["status"]["clusterId"] == *id)?;
-    lab.delete_in_foreground("renamed")
+    reconciled.wait("kafkacluster", "renamed", |cluster| cluster["status"]["clusterId"] == *id)?;
+    reconciled.delete_in_foreground("renamed")
 }
 
 /// The volume has no driver, so it is never expanded. Kubernetes 1.31 refuses any lower request.
-pub fn expansion_lowered(lab: &mut Lab) -> Result<()> {
+pub fn expansion_lowered(reconciled: &mut ReconciledCluster) -> Result<()> {
     const CLAIM: &str = "data-lowered-nodes-0";
     const VOLUME: &str = "
 apiVersion: storage.k8s.io/v1
@@ -244,67 +247,69 @@ spec:
     let apply = |size: &str| {
         let mut pool = combined("nodes", 1);
         pool["storage"] = json!({"size": size, "class": "lowered"});
-        lab.apply_cluster("lowered", "Delete", &[pool])
+        reconciled.apply_cluster("lowered", "Delete", &[pool])
     };
-    let wait_request =
-        |size: &str| lab.wait(PVC, CLAIM, |claim| claim["spec"]["resources"]["requests"]["storage"] == size);
-    lab.fixture.kubernetes().apply(VOLUME)?;
+    let wait_request = |size: &str| {
+        reconciled.wait(PVC, CLAIM, |claim| claim["spec"]["resources"]["requests"]["storage"] == size)
+    };
+    reconciled.fixture.kubernetes().apply(VOLUME)?;
     apply("1Gi")?;
-    let pod = lab.run_pod("lowered-nodes-0")?;
-    lab.wait("kafkacluster", "lowered", |cluster| cluster["status"]["pools"][0]["boundSize"] == "1Gi")?;
+    let pod = reconciled.run_pod("lowered-nodes-0")?;
+    reconciled
+        .wait("kafkacluster", "lowered", |cluster| cluster["status"]["pools"][0]["boundSize"] == "1Gi")?;
     apply("3Gi")?;
     wait_request("3Gi")?;
 
     apply("2Gi")?;
-    if lab.fixture.kubernetes().version().minor >= 32 {
+    if reconciled.fixture.kubernetes().version().minor >= 32 {
         wait_request("2Gi")?;
     } else {
-        let message = lab.wait_stalled("lowered", "Refused")?;
+        let message = reconciled.wait_stalled("lowered", "Refused")?;
         ensure!(message.contains(CLAIM) && message.contains("Kubernetes 1.32"), "{message}");
     }
 
     apply("1Gi")?;
-    lab.wait("kafkacluster", "lowered", |cluster| {
+    reconciled.wait("kafkacluster", "lowered", |cluster| {
         let mut conditions = cluster["status"]["conditions"].as_array().into_iter().flatten();
         cluster["status"]["observedGeneration"] == cluster["metadata"]["generation"]
             && conditions.all(|one| one["reason"] != "Refused" && one["reason"] != "Resizing")
     })?;
-    ensure!(uid(&lab.object("pod", "lowered-nodes-0")?) == uid(&pod), "the pod was restarted");
-    lab.delete_in_foreground("lowered")
+    ensure!(uid(&reconciled.object("pod", "lowered-nodes-0")?) == uid(&pod), "the pod was restarted");
+    reconciled.delete_in_foreground("lowered")
 }
 
-pub fn mixed_voters(lab: &mut Lab) -> Result<()> {
+pub fn mixed_voters(reconciled: &mut ReconciledCluster) -> Result<()> {
     let mut pools = vec![pool("quorum", &["controller"], 100, 1), pool("brokers", &["broker"], 200, 1)];
-    lab.apply_cluster("mixed", "Retain", &pools)?;
-    lab.wait(PDB, "mixed-controllers", |_| true)?;
+    reconciled.apply_cluster("mixed", "Retain", &pools)?;
+    reconciled.wait(PDB, "mixed-controllers", |_| true)?;
     pools.push(combined("both", 2));
-    lab.apply_cluster("mixed", "Retain", &pools)?;
-    lab.wait_gone(PDB, "mixed-controllers")?;
+    reconciled.apply_cluster("mixed", "Retain", &pools)?;
+    reconciled.wait_gone(PDB, "mixed-controllers")?;
 
     // Without the operator, pods can be ready although no broker runs.
     let pods = ["mixed-both-0", "mixed-both-1", "mixed-quorum-100", "mixed-brokers-200"];
-    pods.iter().try_for_each(|pod| lab.wait("pod", pod, |_| true).map(drop))?;
-    lab.fixture.stop_operator()?;
-    let evicted = evict_two_voters(lab, &pods).and(lab.delete_in_foreground("mixed"));
-    lab.fixture.start_operator()?;
+    pods.iter().try_for_each(|pod| reconciled.wait("pod", pod, |_| true).map(drop))?;
+    reconciled.fixture.stop_operator()?;
+    let evicted = evict_two_voters(reconciled, &pods).and(reconciled.delete_in_foreground("mixed"));
+    reconciled.fixture.start_operator()?;
     evicted
 }
 
-fn evict_two_voters(lab: &Lab, pods: &[&str]) -> Result<()> {
+fn evict_two_voters(reconciled: &ReconciledCluster, pods: &[&str]) -> Result<()> {
     let ready = json!({"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}});
     for pod in pods {
         // The operator may have just restarted it for the new number of brokers.
-        lab.run_pod(pod)?;
-        lab.patch("pod", pod, &ready, &["--subresource=status"])?;
+        reconciled.run_pod(pod)?;
+        reconciled.patch("pod", pod, &ready, &["--subresource=status"])?;
     }
 
-    lab.wait(PDB, "mixed", |pdb| pdb["status"]["currentHealthy"] == pods.len())?;
+    reconciled.wait(PDB, "mixed", |pdb| pdb["status"]["currentHealthy"] == pods.len())?;
     let evict = |pod: &str| {
         let file = tempfile::NamedTempFile::new()?;
         let eviction = json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}});
         std::fs::write(&file, eviction.to_string())?;
         let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{pod}/eviction");
-        lab.kubectl(&["create", "--raw", &path, "-f", &file.path().to_string_lossy()])
+        reconciled.fixture.kubectl(&["create", "--raw", &path, "-f", &file.path().to_string_lossy()])
     };
     evict("mixed-quorum-100")?;
 

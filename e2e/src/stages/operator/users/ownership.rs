@@ -5,12 +5,12 @@ use client::{QuotaEntity, ScramChange};
 use security::acl::{Acl, Operation, PatternType, Permission, ResourceType};
 use security::scram::ScramMechanism;
 
-use super::lab::{Lab, SCRAM, TLS, resource, user, writes};
+use super::secured_cluster::{SCRAM, SecuredCluster, TLS, resource, user, writes};
 use crate::harness::kubernetes::operator_fixture::CLUSTER;
 
 /// Gives a principal a password, an ACL and a quota directly in Kafka.
-fn create_in_kafka(lab: &Lab<'_>, name: &'static str) -> Result<()> {
-    lab.kafka(move |client| async move {
+fn create_in_kafka(secured: &SecuredCluster<'_>, name: &'static str) -> Result<()> {
+    secured.kafka(move |client| async move {
         let password = ScramChange::Set {
             mechanism: ScramMechanism::Sha512,
             password: "by hand".into(),
@@ -33,81 +33,81 @@ fn create_in_kafka(lab: &Lab<'_>, name: &'static str) -> Result<()> {
     })
 }
 
-pub(super) fn secrets(lab: &mut Lab<'_>) -> Result<()> {
-    lab.kubectl(&["create", "secret", "generic", "theirs", "--from-literal=password=kept"])?;
+pub(super) fn secrets(secured: &mut SecuredCluster<'_>) -> Result<()> {
+    secured.fixture.kubectl(&["create", "secret", "generic", "theirs", "--from-literal=password=kept"])?;
     let ca = format!("{CLUSTER}-clients-ca");
     for (name, spec) in [("theirs", SCRAM), (&ca, TLS)] {
-        let before = lab.read_secret(name)?;
-        lab.apply(&user(name, spec))?;
-        lab.wait(name, "SecretExists")?;
-        lab.has(name, [0, 0, 0])?;
-        lab.delete(name)?;
-        ensure!(lab.read_secret(name)? == before, "the Secret {name} was changed");
+        let before = secured.read_secret(name)?;
+        secured.apply(&user(name, spec))?;
+        secured.wait(name, "SecretExists")?;
+        secured.has(name, [0, 0, 0])?;
+        secured.delete(name)?;
+        ensure!(secured.read_secret(name)? == before, "the Secret {name} was changed");
     }
 
     let source = format!("password: {{valueFrom: {{secretKeyRef: {{name: {ca}, key: ca.key}}}}}}");
-    lab.apply(&user("copy", &format!("authentication: {{type: scram-sha-512, {source}}}")))?;
-    lab.wait("copy", "PasswordForbidden")?;
-    lab.apply(&user("admin", SCRAM))?;
-    lab.wait("admin", "ReservedName")?;
+    secured.apply(&user("copy", &format!("authentication: {{type: scram-sha-512, {source}}}")))?;
+    secured.wait("copy", "PasswordForbidden")?;
+    secured.apply(&user("admin", SCRAM))?;
+    secured.wait("admin", "ReservedName")?;
 
     for name in ["copy", "admin"] {
-        ensure!(lab.find("secret", name)?.is_none(), "{name} has a Secret");
-        lab.has(name, [0, 0, 0])?;
-        lab.delete(name)?;
+        ensure!(secured.find("secret", name)?.is_none(), "{name} has a Secret");
+        secured.has(name, [0, 0, 0])?;
+        secured.delete(name)?;
     }
     Ok(())
 }
 
-pub(super) fn adopted(lab: &mut Lab<'_>) -> Result<()> {
-    create_in_kafka(lab, "Legacy_App")?;
+pub(super) fn adopted(secured: &mut SecuredCluster<'_>) -> Result<()> {
+    create_in_kafka(secured, "Legacy_App")?;
     let spec = format!("userName: Legacy_App, {SCRAM}, {}", writes(&["shop.", "cart."]));
-    lab.apply(&user("legacy", &spec))?;
-    lab.wait("legacy", "UserExists")?;
-    lab.delete("legacy")?;
-    lab.has("Legacy_App", [1, 1, 1])?;
+    secured.apply(&user("legacy", &spec))?;
+    secured.wait("legacy", "UserExists")?;
+    secured.delete("legacy")?;
+    secured.has("Legacy_App", [1, 1, 1])?;
 
-    let secret = lab.create("legacy", &format!("{spec}, adopt: true"))?;
-    lab.wait_event("legacy", "Adopted")?;
-    lab.has("Legacy_App", [1, 2, 1])?;
-    lab.can_write(&secret, "shop.orders")?;
-    lab.delete("legacy")?;
+    let secret = secured.create("legacy", &format!("{spec}, adopt: true"))?;
+    secured.wait_event("legacy", "Adopted")?;
+    secured.has("Legacy_App", [1, 2, 1])?;
+    secured.can_write(&secret, "shop.orders")?;
+    secured.delete("legacy")?;
 
     // The resource declared no quotas.
-    lab.has("Legacy_App", [0, 0, 1])
+    secured.has("Legacy_App", [0, 0, 1])
 }
 
-pub(super) fn duplicates(lab: &mut Lab<'_>) -> Result<()> {
+pub(super) fn duplicates(secured: &mut SecuredCluster<'_>) -> Result<()> {
     let spec = format!("userName: shared, adopt: true, {SCRAM}, {}", writes(&["shop."]));
-    lab.fixture.stop_operator()?;
-    lab.apply(&(user("first", &spec) + &user("second", &spec)))?;
-    lab.fixture.start_operator()?;
-    lab.wait("first", "Ready")?;
+    secured.fixture.stop_operator()?;
+    secured.apply(&(user("first", &spec) + &user("second", &spec)))?;
+    secured.fixture.start_operator()?;
+    secured.wait("first", "Ready")?;
 
-    let message = lab.wait("second", "UserTaken")?;
-    ensure!(message.contains("'first'") && lab.find("secret", "second")?.is_none(), "{message}");
-    let first = lab.secret("first")?;
-    lab.delete("first")?;
-    lab.wait("second", "Ready")?;
+    let message = secured.wait("second", "UserTaken")?;
+    ensure!(message.contains("'first'") && secured.find("secret", "second")?.is_none(), "{message}");
+    let first = secured.secret("first")?;
+    secured.delete("first")?;
+    secured.wait("second", "Ready")?;
 
-    let second = lab.secret("second")?;
-    lab.can_write(&second, "shop.orders")?;
-    lab.cannot_write(&first, "shop.orders", "authenticat")
+    let second = secured.secret("second")?;
+    secured.can_write(&second, "shop.orders")?;
+    secured.cannot_write(&first, "shop.orders", "authenticat")
 }
 
-pub(super) fn granted(lab: &mut Lab<'_>) -> Result<()> {
-    lab.kubectl(&["create", "namespace", "shop"])?;
-    lab.apply(&user(
+pub(super) fn granted(secured: &mut SecuredCluster<'_>) -> Result<()> {
+    secured.fixture.kubectl(&["create", "namespace", "shop"])?;
+    secured.apply(&user(
         "shop/shop.app",
         &format!("{SCRAM}, {}, quotas: {{requestPercentage: 500}}", writes(&["shop.", "bill"])),
     ))?;
-    lab.wait("shop/shop.app", "NotGranted")?;
-    lab.grant(r#"[{"namespace": "shop", "prefixes": ["shop.", "bill"]}]"#)?;
-    lab.wait("shop/shop.app", "Ready")?;
-    let secret = lab.secret("shop/shop.app")?;
-    lab.can_write(&secret, "billing")?;
+    secured.wait("shop/shop.app", "NotGranted")?;
+    secured.grant(r#"[{"namespace": "shop", "prefixes": ["shop.", "bill"]}]"#)?;
+    secured.wait("shop/shop.app", "Ready")?;
+    let secret = secured.secret("shop/shop.app")?;
+    secured.can_write(&secret, "billing")?;
 
-    create_in_kafka(lab, "shop.manual")?;
+    create_in_kafka(secured, "shop.manual")?;
     let cluster_rights =
         "authorization: {type: simple, acls: [{resource: {type: cluster}, operations: [Alter]}]}";
     for (kind, id, spec, reason) in [
@@ -117,13 +117,13 @@ pub(super) fn granted(lab: &mut Lab<'_>) -> Result<()> {
         ("KafkaTopic", "shop/shop.carts", "partitions: 1", "Ready"),
         ("KafkaTopic", "shop/carts", "partitions: 1", "NotGranted"),
     ] {
-        lab.apply(&resource(kind, id, spec))?;
-        lab.wait_for(kind, id, reason)?;
+        secured.apply(&resource(kind, id, spec))?;
+        secured.wait_for(kind, id, reason)?;
     }
 
     // A status that the operator did not write deletes nothing.
     let status = r#"{"status": {"username": "shop.manual", "managed": ["credentials", "acls", "quotas"]}}"#;
-    lab.kubectl(&[
+    secured.fixture.kubectl(&[
         "-n",
         "shop",
         "patch",
@@ -134,37 +134,37 @@ pub(super) fn granted(lab: &mut Lab<'_>) -> Result<()> {
         "-p",
         status,
     ])?;
-    lab.wait("shop/shop.manual", "StatusUnverified")?;
+    secured.wait("shop/shop.manual", "StatusUnverified")?;
 
-    lab.grant(r#"[{"namespace": "shop", "prefixes": ["shop."]}]"#)?;
-    lab.wait("shop/shop.app", "AclNotGranted")?;
-    lab.cannot_write(&secret, "billing", "authoriz")?;
-    lab.can_write(&secret, "shop.orders")?;
-    lab.grant("null")?;
-    lab.wait("shop/shop.app", "NotGranted")?;
-    lab.has("shop.app", [0, 0, 0])?;
-    lab.has("shop.manual", [1, 1, 1])?;
-    lab.cannot_write(&secret, "shop.orders", "authenticat")?;
-    lab.grant(r#"[{"namespace": "shop", "prefixes": ["shop.", "bill"]}]"#)?;
-    lab.wait("shop/shop.app", "Ready")?;
-    lab.can_write(&secret, "billing")
+    secured.grant(r#"[{"namespace": "shop", "prefixes": ["shop."]}]"#)?;
+    secured.wait("shop/shop.app", "AclNotGranted")?;
+    secured.cannot_write(&secret, "billing", "authoriz")?;
+    secured.can_write(&secret, "shop.orders")?;
+    secured.grant("null")?;
+    secured.wait("shop/shop.app", "NotGranted")?;
+    secured.has("shop.app", [0, 0, 0])?;
+    secured.has("shop.manual", [1, 1, 1])?;
+    secured.cannot_write(&secret, "shop.orders", "authenticat")?;
+    secured.grant(r#"[{"namespace": "shop", "prefixes": ["shop.", "bill"]}]"#)?;
+    secured.wait("shop/shop.app", "Ready")?;
+    secured.can_write(&secret, "billing")
 }
 
-pub(super) fn namespace_deleted(lab: &mut Lab<'_>) -> Result<()> {
-    lab.has("shop.app", [1, 2, 1])?;
-    lab.kubectl(&["delete", "namespace", "shop", "--timeout=120s"])?;
-    lab.has("shop.app", [0, 0, 0])?;
-    lab.has("shop.manual", [1, 1, 1])
+pub(super) fn namespace_deleted(secured: &mut SecuredCluster<'_>) -> Result<()> {
+    secured.has("shop.app", [1, 2, 1])?;
+    secured.fixture.kubectl(&["delete", "namespace", "shop", "--timeout=120s"])?;
+    secured.has("shop.app", [0, 0, 0])?;
+    secured.has("shop.manual", [1, 1, 1])
 }
 
 /// One periodic reconciliation finds all changes, so the scenario waits only once.
-pub(super) fn drift(lab: &mut Lab<'_>) -> Result<()> {
+pub(super) fn drift(secured: &mut SecuredCluster<'_>) -> Result<()> {
     let acls = writes(&["shop."]);
     let secret =
-        lab.create("drifting", &format!("{SCRAM}, {acls}, quotas: {{producerByteRate: 1048576}}"))?;
-    let annotated = lab.create("annotated", &format!("{TLS}, {acls}"))?;
-    lab.create("steady-a", &format!("{SCRAM}, {acls}"))?;
-    lab.create("steady-b", &format!("{TLS}, {acls}"))?;
+        secured.create("drifting", &format!("{SCRAM}, {acls}, quotas: {{producerByteRate: 1048576}}"))?;
+    let annotated = secured.create("annotated", &format!("{TLS}, {acls}"))?;
+    secured.create("steady-a", &format!("{SCRAM}, {acls}"))?;
+    secured.create("steady-b", &format!("{TLS}, {acls}"))?;
     let steady = [
         "get",
         "kafkauser,secret",
@@ -173,17 +173,17 @@ pub(super) fn drift(lab: &mut Lab<'_>) -> Result<()> {
         "-o",
         "jsonpath={.items[*].metadata.resourceVersion}",
     ];
-    let before = lab.kubectl(&steady)?;
-    create_in_kafka(lab, "drifting")?;
-    lab.kubectl(&["annotate", "secret", "annotated", "strimzi.io/force-renew=true"])?;
+    let before = secured.fixture.kubectl(&steady)?;
+    create_in_kafka(secured, "drifting")?;
+    secured.fixture.kubectl(&["annotate", "secret", "annotated", "strimzi.io/force-renew=true"])?;
 
-    lab.wait_event("drifting", "Drift")?;
-    lab.has("drifting", [1, 1, 1])?;
-    lab.can_write(&secret, "shop.orders")?;
-    lab.cannot_write(&secret, "billing", "authoriz")?;
-    lab.renewed("annotated", &annotated)?;
-    let annotations = &lab.find("secret", "annotated")?.context("no Secret")?["metadata"]["annotations"];
+    secured.wait_event("drifting", "Drift")?;
+    secured.has("drifting", [1, 1, 1])?;
+    secured.can_write(&secret, "shop.orders")?;
+    secured.cannot_write(&secret, "billing", "authoriz")?;
+    secured.renewed("annotated", &annotated)?;
+    let annotations = &secured.find("secret", "annotated")?.context("no Secret")?["metadata"]["annotations"];
     ensure!(annotations["strimzi.io/force-renew"].is_null(), "{annotations}");
-    ensure!(lab.kubectl(&steady)? == before, "a user that matches its spec was written");
+    ensure!(secured.fixture.kubectl(&steady)? == before, "a user that matches its spec was written");
     Ok(())
 }

@@ -10,6 +10,7 @@ use anyhow::{Result, ensure};
 use crate::harness::context::Context;
 use crate::harness::ottla::scripts::Scripts;
 use crate::harness::process::{self, Process};
+use crate::harness::wait;
 
 pub const LIMIT: Duration = Duration::from_secs(600);
 const START_LIMIT: Duration = Duration::from_secs(90);
@@ -31,7 +32,7 @@ impl Engine {
         let mut bash = Command::new("bash");
         bash.arg(context.root().join("e2e/containers/engine.sh")).arg(&dir);
         let mut service = Process::spawn("podman", &mut bash, &dir.join("service.log"))?;
-        process::wait_for("Podman's API socket", START_LIMIT, || {
+        wait::until("Podman's API socket", START_LIMIT, || {
             ensure!(
                 service.status()?.is_none(),
                 "Podman exited: {}",
@@ -74,7 +75,7 @@ impl Engine {
 
     /// Waits until a container has written `text` to its standard output.
     pub fn wait_for_output(&self, container: &str, text: &str) -> Result<()> {
-        process::wait_for_slowly(&format!("'{text}' from {container}"), START_LIMIT, || {
+        wait::until_slowly(&format!("'{text}' from {container}"), START_LIMIT, || {
             let state = self.podman(&["container", "inspect", "--format={{.State.Status}}", container])?;
             ensure!(state == "running", "the container {container} is {state}");
             Ok(self.podman(&["logs", container])?.contains(text).then_some(()))

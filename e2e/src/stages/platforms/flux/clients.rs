@@ -3,11 +3,12 @@
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
-use crate::harness::lab::{LIMIT, Lab};
-use crate::harness::mirror::eventually;
+use crate::harness::lab::Lab;
+use crate::harness::ottla::Ottla;
 use crate::harness::packaging::image;
-use crate::harness::process::{self, Output};
+use crate::harness::process::Output;
 use crate::harness::scenarios::secure::entry;
+use crate::harness::wait::eventually;
 
 const NAMESPACE: &str = "clients";
 const POD: &str = "clients";
@@ -111,8 +112,7 @@ impl<'a> Client<'a> {
 
     fn ottla(&self, arguments: &[&str], input: &str) -> Result<Output> {
         let properties = format!("--command-config={MOUNT}/{}", self.name);
-        let exec = ["--namespace", NAMESPACE, "exec", "--stdin", POD, "--", "ottla"];
-        let all = [&exec[..], arguments, &[&properties]].concat();
-        self.home.kubernetes.instance.kubectl(&all, process::input(input)?, LIMIT)
+        let ottla = Ottla::in_pod(self.home.kubernetes, NAMESPACE, POD);
+        ottla.args(arguments).arg(properties).input(input).output()
     }
 }

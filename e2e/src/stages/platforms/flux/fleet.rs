@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::harness::lab::{LIMIT, Lab, text};
 use crate::harness::servers::flux::Flux;
 use crate::harness::servers::minio::{ACCESS_KEY, BUCKET, Minio, SECRET_KEY};
-use crate::harness::{process, yaml};
+use crate::harness::{process, wait, yaml};
 
 pub const DEVELOPMENT: &str = "development";
 pub const STAGING: &str = "staging";
@@ -166,7 +166,7 @@ impl<'a> Fleet<'a> {
             kustomization["status"]["lastAppliedRevision"] == revision && is_ready(kustomization)
         };
 
-        process::wait_every(POLL, &format!("Flux to apply '{message}'"), LONG_LIMIT, || {
+        wait::until_every(POLL, &format!("Flux to apply '{message}'"), LONG_LIMIT, || {
             meanwhile()?;
             let kustomizations = self.lab.in_namespace(FLUX_NAMESPACE).get_list("kustomizations", "")?;
             let synced = kustomizations.iter().filter(|kustomization| is_synced(kustomization)).count();

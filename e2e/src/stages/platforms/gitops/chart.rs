@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::{apply_twice, file};
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, text};
 use crate::harness::packaging::dist;
-use crate::harness::{process, yaml};
+use crate::harness::{wait, yaml};
 
 fn documents(yaml: &str) -> Result<Vec<Value>> {
     Ok(yaml::documents(yaml)?.into_iter().filter(Value::is_object).collect())
@@ -167,7 +167,7 @@ pub fn roles(lab: &Lab) -> Result<()> {
             "kafkaconnects",
             "kafkaconnectors",
         ] {
-            process::wait_for_slowly(&format!("{role} to list {kind}"), LIMIT, || {
+            wait::until_slowly(&format!("{role} to list {kind}"), LIMIT, || {
                 Ok(can(&["list", kind]).then_some(()))
             })?;
             ensure!(can(&["create", kind]) == writes, "the role {role} is wrong about creating {kind}");

@@ -8,8 +8,9 @@ use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
 use super::resources::{change, cluster, cluster_spec, manifest, user};
-use super::{wait_reason, wait_until};
+use super::wait_reason;
 use crate::harness::lab::{Lab, text};
+use crate::harness::ottla::Ottla;
 use crate::harness::process;
 use crate::harness::toolchains::go;
 
@@ -101,7 +102,7 @@ pub fn restart(lab: &Lab) -> Result<()> {
         || lab.get("okc/main").map(|found| found["metadata"]["annotations"]["ottla.dev/restart"].clone());
     let before = pods()?;
     lab.kubectl(&["annotate", "okc/main", "ottla.dev/restart=1"])?;
-    wait_until(lab, "okc/main", "to restart its first pod", |found| {
+    lab.wait_until("okc/main", "to restart its first pod", |found| {
         found["status"]["plan"]["restarts"].as_array().is_some_and(|left| left.len() < 3)
     })?;
     sync(lab, &git)?;
@@ -111,10 +112,8 @@ pub fn restart(lab: &Lab) -> Result<()> {
     let revision = &registry["metadata"]["annotations"]["deployment.kubernetes.io/revision"];
     ensure!(revision == "2", "the registry has revision {revision} after one restart");
 
-    let mut ottla = Command::new(lab.context.cli()?);
-    ottla.args(["restart", "main", "-n", &lab.namespace]).env("KUBECONFIG", lab.kubernetes.kubeconfig());
-    ottla.env("PATH", lab.kubernetes.kubectl_path().with_file_name(""));
-    process::run("ottla", &mut ottla, STEP_LIMIT)?.success("ottla restart")?;
+    let ottla = Ottla::with_kubectl(lab.context, lab.kubernetes)?;
+    ottla.args(["restart", "main", "-n", &lab.namespace]).limit(STEP_LIMIT).run()?;
     flux(lab, "apply", &git)?;
     ensure!(request()?.is_string(), "Flux has removed the request of ottla restart");
 

@@ -4,9 +4,8 @@ use anyhow::{Result, ensure};
 use rustix::process::Signal;
 use serde_json::Value;
 
-use super::wait_until;
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process;
+use crate::harness::wait;
 
 const FIRST: &str = "lease/ottla-operator";
 const SECOND: &str = "lease/green-ottla-leader";
@@ -17,7 +16,7 @@ fn holder(lease: &Value) -> &str {
 
 /// Waits until a pod of `release` other than `former` holds a Lease.
 fn led_by(lab: &Lab, lease: &str, release: &str, former: &str) -> Result<Value> {
-    wait_until(lab, lease, "to have a new holder", |found| {
+    lab.wait_until(lease, "to have a new holder", |found| {
         holder(found).starts_with(release) && holder(found) != former
     })
 }
@@ -46,13 +45,13 @@ pub fn two_releases(lab: &Lab) -> Result<()> {
 
     // A leader that cannot renew exits by itself.
     lab.kubectl(&["delete", "rolebinding/green-ottla"])?;
-    process::wait_for_slowly("the leader to exit", LIMIT, || {
+    wait::until_slowly("the leader to exit", LIMIT, || {
         let log = lab.kubectl(&["logs", holder(&second), "--previous"]).unwrap_or_default();
         Ok(log.contains("failed to renew the leader election lease within").then_some(()))
     })?;
 
     lab.helm(&["uninstall", "blue", "green", "--wait"])?;
-    process::wait_for_slowly("the deletion of the Leases", LIMIT, || {
+    wait::until_slowly("the deletion of the Leases", LIMIT, || {
         Ok(lab.kubectl(&["get", "leases", "-o", "name"])?.is_empty().then_some(()))
     })?;
     // The CRDs belong to the stage's own release.

@@ -6,16 +6,17 @@ use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
 use super::resources::{change, cluster};
-use super::{flux, wait_reason, wait_until};
+use super::{flux, wait_reason};
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process::{self, Process};
+use crate::harness::process::Process;
+use crate::harness::wait;
 
 pub fn slow_leases(lab: &Lab) -> Result<()> {
     let dir = lab.context.scratch("webhook")?;
     let file = dir.join("client.json");
     let _webhook =
         Process::spawn("webhook", flux::driver(lab)?.args(["delay", "3500ms"]).arg(&file), &dir.join("log"))?;
-    let client: Value = process::wait_for("the webhook", LIMIT, || {
+    let client: Value = wait::until("the webhook", LIMIT, || {
         Ok(serde_json::from_slice(&std::fs::read(&file).unwrap_or_default()).ok())
     })?;
     let webhook = json!({
@@ -42,7 +43,7 @@ pub fn slow_leases(lab: &Lab) -> Result<()> {
 
     install("lease.durationSeconds=40,lease.renewDeadlineSeconds=30")?;
     let mut renewals = BTreeSet::new();
-    process::wait_for_slowly("three renewals", LIMIT, || {
+    wait::until_slowly("three renewals", LIMIT, || {
         let lease = lab.get("lease/ottla-operator")?;
         ensure!(lease["spec"]["leaseDurationSeconds"] == 40, "{lease}");
         renewals.insert(text(&lease, "/spec/renewTime").to_owned());
@@ -72,7 +73,7 @@ pub fn budgets(lab: &Lab) -> Result<()> {
     lab.kubectl(&["annotate", "okc/main", "ottla.dev/restart=1"])?;
     names_budget("WaitingForBudget")?;
     lab.kubectl(&["delete", "pdb/platform"])?;
-    wait_until(lab, "pod/main-nodes-0", "to restart", |pod| {
+    lab.wait_until("pod/main-nodes-0", "to restart", |pod| {
         pod["metadata"]["uid"] != before["metadata"]["uid"]
     })?;
     wait_reason(lab, "okc/main", "Ready").map(drop)

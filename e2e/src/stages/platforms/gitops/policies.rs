@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process;
+use crate::harness::wait;
 
 const CLUSTER: &str = "okc/shared";
 const POD: &str = "pod/shared-nodes-0";
@@ -58,7 +58,7 @@ fn deletions(lab: &Lab) -> Result<()> {
     lab.kubectl(&["delete", "okt/single.first", "okt/ledger.entries"])?;
     lab.wait_ready("okt/single.second")?;
     lab.ottla("shared", &["topics", "describe", "ledger.entries"], "")?;
-    process::wait_for("the event TopicRetained", LIMIT, || {
+    wait::until("the event TopicRetained", LIMIT, || {
         let events = lab.kubectl(&["get", "events", "--field-selector=reason=TopicRetained"])?;
         Ok(events.contains("policy 'ledger'").then_some(()))
     })
@@ -115,7 +115,7 @@ fn refused(lab: &Lab, resource: &str, says: &str) -> Result<()> {
 
 fn stalled(lab: &Lab, resource: &str, reason: &str, says: &str) -> Result<()> {
     lab.wait_reason(resource, "Stalled", reason)?;
-    process::wait_for(&format!("'{says}' in the status of {resource}"), LIMIT, || {
+    wait::until(&format!("'{says}' in the status of {resource}"), LIMIT, || {
         Ok(lab.get(resource)?["status"]["conditions"].to_string().contains(says).then_some(()))
     })
 }

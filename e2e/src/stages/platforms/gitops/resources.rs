@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
-use super::{apply_twice, file, wait_reason, wait_until};
+use super::{apply_twice, file, wait_reason};
 use crate::harness::lab::{Lab, text};
 use crate::harness::monitoring::health_checks;
 
@@ -84,7 +84,7 @@ pub fn all_kinds(lab: &Lab) -> Result<()> {
     lab.kubectl(&["replace", "-f", &path])?;
     for resource in resources {
         if !resource.starts_with("okc") {
-            wait_until(lab, resource, "to get its finalizer back", |found| {
+            lab.wait_until(resource, "to get its finalizer back", |found| {
                 found["metadata"]["finalizers"].is_array()
             })?;
         }
@@ -118,7 +118,7 @@ pub fn all_kinds(lab: &Lab) -> Result<()> {
         lab.wait(resource, "condition=Ready")?;
     }
     lab.kubectl(&["replace", "-f", &file(lab, &user("shop", "main"))?])?;
-    wait_until(lab, "oku/shop", "to get its finalizer back", |found| {
+    lab.wait_until("oku/shop", "to get its finalizer back", |found| {
         found["metadata"]["finalizers"].is_array()
     })
     .map(drop)

@@ -7,10 +7,10 @@ use anyhow::{Context as _, Result};
 use serde_json::json;
 
 use super::resources::{cluster, health};
-use super::{wait_reason, wait_until};
+use super::wait_reason;
 use crate::harness::clients::http;
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, text};
-use crate::harness::process;
+use crate::harness::{process, wait};
 
 pub fn hanging_webhook(lab: &Lab) -> Result<()> {
     // Connections wait in its backlog.
@@ -31,13 +31,13 @@ pub fn hanging_webhook(lab: &Lab) -> Result<()> {
     lab.apply(&cluster("main"))?;
     health(lab, "okc/main", "ReconcileTimeout", "Progressing")?;
     let address = SocketAddr::new(text(&lab.operator()?, "/status/podIP").parse()?, 8080);
-    process::wait_for_slowly("/healthz to fail", LIMIT, || {
+    wait::until_slowly("/healthz to fail", LIMIT, || {
         Ok(http::get(address, "/healthz").is_err_and(|error| error.to_string().contains("503")).then_some(()))
     })
     .with_context(|| lab.describe())?;
 
     home.install(&["--set", "timeouts.requestSeconds=5"])?;
-    wait_until(lab, "okc/main", "to name the request", |found| {
+    lab.wait_until("okc/main", "to name the request", |found| {
         text(found, "/status/conditions/0/message")
             .contains("did not respond to PATCH /apis/networking.k8s.io")
     })?;

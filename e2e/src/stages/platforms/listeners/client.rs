@@ -10,6 +10,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use crate::harness::lab::{LIMIT, Lab};
 use crate::harness::process::{self, Process};
+use crate::harness::wait;
 
 /// Runs its arguments with the resolver files of the current directory.
 const WITH_RESOLVER: &str =
@@ -88,7 +89,7 @@ impl Client {
         let expected: Vec<String> = brokers.iter().enumerate().map(|(id, at)| format!("{id}={at}")).collect();
         let expected = expected.join(" ");
         let mut leaders = String::new();
-        let reached = process::wait_for(&format!("the client to use {expected}"), LIMIT, || {
+        let reached = wait::until(&format!("the client to use {expected}"), LIMIT, || {
             leaders = self.exchange()?;
             Ok((leaders == expected).then_some(()))
         });

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::client::{Client, Site};
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::process;
+use crate::harness::wait;
 
 pub const RESOURCE: &str = "kafkacluster/c";
 const TOPIC: &str = "t";
@@ -35,7 +35,7 @@ pub fn containers(lab: &Lab) -> Result<String> {
 
 /// Waits until the status describes the current spec, and `Ready` has this reason.
 pub fn wait_reason(lab: &Lab, reason: &str) -> Result<Value> {
-    let found = process::wait_for_slowly(&format!("the reason {reason}"), LIMIT, || {
+    let found = wait::until_slowly(&format!("the reason {reason}"), LIMIT, || {
         let cluster = lab.get(RESOURCE)?;
         let mut conditions = cluster["status"]["conditions"].as_array().into_iter().flatten();
         let is_current = cluster["status"]["observedGeneration"] == cluster["metadata"]["generation"];

@@ -12,9 +12,9 @@ use serde_json::Value;
 use super::cluster::{Cluster, each};
 use crate::harness::host::port::Port;
 use crate::harness::lab::{Lab, text};
-use crate::harness::mirror::eventually;
 use crate::harness::process::Process;
 use crate::harness::toolchains::require;
+use crate::harness::wait::eventually;
 
 const PROGRAM: &str = "/usr/sbin/haproxy";
 const HOSTS: [&str; 4] = ["k.test", "k0.test", "k1.test", "k2.test"];

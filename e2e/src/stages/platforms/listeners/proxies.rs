@@ -6,7 +6,7 @@ use serde_json::json;
 use super::cluster::{Cluster, each, manifest, wait_reason};
 use super::traefik::{self, INGRESS_PORT, TCP_PORTS, TLS_PORT};
 use crate::harness::lab::{LIMIT, Lab};
-use crate::harness::process;
+use crate::harness::{process, wait};
 
 const GATEWAY: &str = "type: gateway, gateway: {parentRefs: [{name: edge, sectionName: tls}]}";
 
@@ -56,7 +56,7 @@ fn through_traefik(lab: &Lab, cluster: &Cluster) -> Result<()> {
     cluster.connect(&format!("k.b.test:{INGRESS_PORT}"), &brokers("b", INGRESS_PORT))?;
 
     cluster.change("type: internal")?;
-    process::wait_for_slowly("the deletion of all routes and Ingresses", LIMIT, || {
+    wait::until_slowly("the deletion of all routes and Ingresses", LIMIT, || {
         Ok(lab.kubectl(&["get", "tlsroute,tcproute,ingress", "-o", "name"])?.is_empty().then_some(()))
     })?;
     ensure!(lab.find("gateway/edge")?.is_some(), "the operator has deleted the Gateway");

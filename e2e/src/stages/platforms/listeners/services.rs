@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::cluster::{Cluster, RESOURCE, each, wait_reason};
 use crate::harness::lab::{LIMIT, Lab, text};
-use crate::harness::{process, timing};
+use crate::harness::{timing, wait};
 
 /// How long a connection that is dropped by a filter is waited for.
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
@@ -102,7 +102,7 @@ pub fn balancers(lab: &Lab) -> Result<()> {
     drop(client);
 
     cluster.change(&listener("192.0.2.0/24"))?;
-    process::wait_for_slowly("the source range to exclude this machine", LIMIT, || {
+    wait::until_slowly("the source range to exclude this machine", LIMIT, || {
         Ok(TcpStream::connect_timeout(&bootstrap, CONNECT_LIMIT).err())
     })?;
 

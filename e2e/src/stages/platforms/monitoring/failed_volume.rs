@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::scrape;
 use crate::harness::lab::{LIMIT, Lab};
-use crate::harness::process;
+use crate::harness::{process, wait};
 
 pub const ALERT: &str = "OfflineLogDirectoryCount";
 const PVC: &str = "data1-c-nodes-0";
@@ -51,7 +51,7 @@ pub fn is_reported(lab: &Lab) -> Result<()> {
     );
     prometheus.wait(&format!(r#"ALERTS{{alertname="{ALERT}", alertstate="firing", {labels}}}"#))?;
     // The kubelet has tried to restart the container by now.
-    process::wait_for_slowly("the restart to fail", LIMIT, || {
+    wait::until_slowly("the restart to fail", LIMIT, || {
         Ok(lab.get("pod/c-nodes-0")?.pointer("/status/containerStatuses/0/state/waiting").map(drop))
     })?;
     let status = lab.get("kafkacluster/c")?["status"].take();

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::client::Client;
 use crate::harness::lab::Lab;
-use crate::harness::mirror::eventually;
+use crate::harness::wait::eventually;
 
 /// Each broker has the only replica of one partition, so a client needs all their Services.
 const MANIFEST: &str = "

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::client::Client;
 use crate::harness::lab::Lab;
-use crate::harness::mirror::eventually;
+use crate::harness::wait::eventually;
 
 /// Four nodes, a schema registry, a Connect worker and a mirror worker.
 pub const POD_COUNT: usize = 7;

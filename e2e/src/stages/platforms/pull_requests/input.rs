@@ -9,6 +9,7 @@ use anyhow::{Result, ensure};
 
 use super::LIMIT;
 use crate::harness::context::Context;
+use crate::harness::ottla::Ottla;
 use crate::harness::{kubernetes, process, timing};
 
 const TOPIC_COUNT: usize = 10_000;
@@ -97,10 +98,11 @@ pub fn large(context: &Context) -> Result<()> {
 }
 
 fn expect(context: &Context, directory: &Path, arguments: &str, exit: i32, text: &str) -> Result<()> {
-    let mut ottla = Command::new("unshare");
-    ottla.current_dir(directory).args(["--net", "env", "-i"]).arg(context.cli()?).args(arguments.split(' '));
+    let mut offline = Command::new("unshare");
+    offline.args(["--net", "env", "-i"]).arg(context.cli()?);
 
-    let output = process::run("ottla", &mut ottla, LIMIT)?;
+    let output =
+        Ottla::from_command(offline).words(arguments).current_dir(directory).limit(LIMIT).output()?;
     let is_expected = output.status.code() == Some(exit) && output.text().contains(text);
     ensure!(is_expected, "ottla {arguments}: {}: {}", output.status, process::tail(&output.text(), 20));
     Ok(())

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::apply;
 use crate::harness::lab::cluster::{condition, create_topic, expect, manifest};
 use crate::harness::lab::{LIMIT, Lab, NAMESPACE, text};
-use crate::harness::process;
+use crate::harness::wait;
 
 const RESOURCES: [&str; 3] = ["okc/c", "okml/dr", "okcon/w"];
 const OWN_OBJECTS: &str = "app.kubernetes.io/managed-by=ottla-operator";
@@ -54,7 +54,7 @@ pub(super) fn strict_platform(lab: &Lab) -> Result<()> {
     for (is_enabled, count) in [(true, 9), (false, 0)] {
         let patch = json!({"spec": switches(is_enabled)}).to_string();
         lab.kubectl(&["patch", "okc/c", "okc/standby", "--type=merge", "--patch", &patch])?;
-        process::wait_for_slowly(&format!("{count} PDBs and NetworkPolicies"), LIMIT, || {
+        wait::until_slowly(&format!("{count} PDBs and NetworkPolicies"), LIMIT, || {
             Ok((lab.get_list("pdb,networkpolicies", OWN_OBJECTS)?.len() == count).then_some(()))
         })?;
     }
@@ -89,7 +89,7 @@ pub(super) fn lost_node(lab: &Lab) -> Result<()> {
 fn reported_and_replaced(lab: &Lab, node: &str) -> Result<()> {
     for resource in RESOURCES {
         let mut last = String::new();
-        process::wait_for_slowly(&format!("{resource} to report the node"), LIMIT, || {
+        wait::until_slowly(&format!("{resource} to report the node"), LIMIT, || {
             last = condition(lab, resource, "Ready")?;
             Ok((last.contains("NodeLost") && last.contains(node)).then_some(()))
         })

@@ -1,15 +1,14 @@
 //! `KafkaSchema` under `ottla up`, and `ottla schemas check -f`.
 
 use std::path::Path;
-use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use rustix::process::Signal;
 
 use super::LIMIT;
 use crate::harness::context::Context;
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::up::Up;
-use crate::harness::process;
 
 /// Edits the example, in which `orders-value` refers to `money`. Each start does what the check has predicted.
 pub(super) fn lifecycle(context: &Context) -> Result<()> {
@@ -36,9 +35,9 @@ pub(super) fn lifecycle(context: &Context) -> Result<()> {
         (&first.replace("schema: |", "schema:"), 1, "write '|' after the key"),
         (&first.replace("name: money", "name: orders-value"), 1, "a second KafkaSchema"),
     ] {
-        let mut ottla = Command::new(context.cli()?);
-        ottla.args(["schemas", "check", "-f", "-", "--schema-registry", &up.text("/schemaRegistry/url")?]);
-        let output = process::run_with_input("ottla", &mut ottla, process::input(manifest)?, LIMIT)?;
+        let check = Ottla::new(context)?.words("schemas check -f -").input(manifest);
+        let output =
+            check.args(["--schema-registry", &up.text("/schemaRegistry/url")?]).limit(LIMIT).output()?;
         let text = output.text();
         ensure!(
             output.status.code() == Some(exit) && text.contains(shown),
@@ -53,9 +52,8 @@ pub(super) fn lifecycle(context: &Context) -> Result<()> {
     let up = start(context, &dir, &first.replace("compatibility: BACKWARD_TRANSITIVE", ""))?;
     expect(&up, "/schemas", ["money 1 OlderVersion", "orders-value 2 Ready"])?;
     let url = up.text("/schemaRegistry/url")?;
-    let level = up
-        .ottla(context, &["schemas", "compatibility", "orders-value", "--schema-registry", &url], "")?
-        .stdout;
+    let level =
+        up.ottla(&["schemas", "compatibility", "orders-value", "--schema-registry", &url], "")?.stdout;
     ensure!(
         level.contains("BACKWARD") && !level.contains("TRANSITIVE"),
         "the level was not removed: {level}"

@@ -1,16 +1,16 @@
 //! Checks of the stage `up` with `examples/mirror.yaml`.
 
 use std::path::PathBuf;
-use std::process::Command;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use rustix::process::Signal;
 
 use crate::harness::clients::http;
 use crate::harness::context::Context;
-use crate::harness::mirror::{LIMIT, eventually};
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::up::Up;
 use crate::harness::process;
+use crate::harness::wait::{self, LIMIT, eventually};
 
 const CONSUME: [&str; 4] = ["consume", "orders", "--from-beginning", "--exit-at-end"];
 
@@ -48,15 +48,12 @@ impl<'a> Site<'a> {
 
     /// Runs `ottla` against a cluster of the ready output, as its administrator if it is secured. Returns the output.
     fn ottla(&self, up: &Up, cluster: &str, arguments: &[&str], input: &str) -> Result<String> {
-        let mut command = Command::new(self.context.cli()?);
-        match up.text(&format!("{cluster}/adminProperties")) {
-            Ok(properties) => command.args(arguments).args(["--command-config", &properties]),
-            Err(_) => command.args(arguments).args(["-b", &up.text(&format!("{cluster}/bootstrap"))?]),
+        let ottla = Ottla::new(self.context)?.args(arguments);
+        let ottla = match up.text(&format!("{cluster}/adminProperties")) {
+            Ok(properties) => ottla.command_config(properties),
+            Err(_) => ottla.bootstrap_server(&up.text(&format!("{cluster}/bootstrap"))?),
         };
-        let name = arguments.join(" ");
-        Ok(process::run_with_input(&name, &mut command, process::input(input)?, LIMIT)?
-            .success(&name)?
-            .stdout)
+        Ok(ottla.input(input).run()?.stdout)
     }
 
     fn produce(&self, up: &Up, cluster: &str, value: &str) -> Result<()> {
@@ -99,7 +96,7 @@ pub fn promotes(context: &Context) -> Result<()> {
     let worker = up.child("/links/0/workers/0")?;
     // After SIGTERM the worker leaves its group, so that its successor need not wait for a session timeout.
     worker.signal(Signal::TERM)?;
-    process::wait_for("the worker's exit", LIMIT, || Ok((!worker.exists()).then_some(())))?;
+    wait::until("the worker's exit", LIMIT, || Ok((!worker.exists()).then_some(())))?;
     site.produce(&up, MAIN, "2")?;
     site.wait_for(&up, STANDBY, &["1", "2"])?;
     up.stop(Signal::INT)?;

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
-use crate::harness::mirror::eventually;
 use crate::harness::servers::minio::Minio;
 use crate::harness::servers::s3::Client;
 use crate::harness::servers::seaweedfs::SeaweedFs;
+use crate::harness::wait::eventually;
 
 #[derive(Clone, Copy)]
 pub(super) enum Store<'a> {

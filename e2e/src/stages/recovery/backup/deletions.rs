@@ -9,10 +9,10 @@ use anyhow::{Context as _, Result, bail, ensure};
 use rustix::process::Signal;
 
 use super::bucket::Bucket;
-use super::lab::Lab;
+use super::site::BackupSite;
 use crate::harness::mirror::clients::same;
-use crate::harness::mirror::{eventually, eventually_within};
 use crate::harness::ottla::up::Up;
+use crate::harness::wait::{eventually, eventually_within};
 
 /// The value of the record in partition 0 of `orders`, which `DeleteRecords` deletes.
 const DELETED_RECORD: &str = "a-record-that-is-deleted";
@@ -26,93 +26,93 @@ const TIMERS_LIMIT: Duration = Duration::from_secs(360);
 /// More than the names that SeaweedFS reads for one page of a listing.
 const DELETE_MARKER_COUNT: usize = 1100;
 
-pub(super) fn expiry(lab: &mut Lab<'_>) -> Result<()> {
-    lab.spec["config"]["ottla.remote.delete.delay.ms"] = 5000.into();
-    lab.spec["config"]["ottla.remote.upload.interval.ms"] = 2000.into();
-    let (cluster, bootstrap) = lab.original(1)?;
-    let point = back_up_records(lab, &cluster)?;
-    lab.ottla(&format!("topics delete-records orders:0 --all --execute -b {bootstrap}"))?;
+pub(super) fn expiry(site: &mut BackupSite<'_>) -> Result<()> {
+    site.spec["config"]["ottla.remote.delete.delay.ms"] = 5000.into();
+    site.spec["config"]["ottla.remote.upload.interval.ms"] = 2000.into();
+    let (cluster, bootstrap) = site.original(1)?;
+    let point = back_up_records(site, &cluster)?;
+    site.ottla(&format!("topics delete-records orders:0 --all --execute -b {bootstrap}"))?;
 
     eventually_within("the point to expire with its records", TIMERS_LIMIT, || {
         // Searching is much work for the store, and other scenarios run meanwhile.
         std::thread::sleep(Duration::from_secs(2));
-        let parts = lab.bucket.keys(&format!("points/{point}/"))?;
+        let parts = site.bucket.keys(&format!("points/{point}/"))?;
         ensure!(parts.is_empty(), "the bucket still has {parts:?}");
-        is_gone(lab, DELETED_RECORD)
+        is_gone(site, DELETED_RECORD)
     })?;
 
     // A point that expires during its verification would count as corrupt.
     cluster.stop(Signal::TERM)?;
-    has_the_rest(lab)
+    has_the_rest(site)
 }
 
-pub(super) fn erasure(lab: &mut Lab<'_>) -> Result<()> {
-    lab.spec["config"]["ottla.remote.upload.interval.ms"] = 3_600_000.into();
-    let (cluster, bootstrap) = lab.original(1)?;
-    back_up_records(lab, &cluster)?;
-    delete_records_and_topic(lab, &bootstrap)?;
-    lab.ottla(&format!("backups delete --before now --execute --wait -b {bootstrap}"))?;
+pub(super) fn erasure(site: &mut BackupSite<'_>) -> Result<()> {
+    site.spec["config"]["ottla.remote.upload.interval.ms"] = 3_600_000.into();
+    let (cluster, bootstrap) = site.original(1)?;
+    back_up_records(site, &cluster)?;
+    delete_records_and_topic(site, &bootstrap)?;
+    site.ottla(&format!("backups delete --before now --execute --wait -b {bootstrap}"))?;
 
     // The command has reported the end of the erasure, so nothing may take longer.
-    are_erased(lab)?;
-    has_the_rest(lab)
+    are_erased(site)?;
+    has_the_rest(site)
 }
 
-pub(super) fn short_listing(lab: &mut Lab<'_>) -> Result<()> {
-    lab.spec["config"]["ottla.remote.upload.interval.ms"] = 3_600_000.into();
-    let (cluster, bootstrap) = lab.original(1)?;
-    let point = back_up_records(lab, &cluster)?;
+pub(super) fn short_listing(site: &mut BackupSite<'_>) -> Result<()> {
+    site.spec["config"]["ottla.remote.upload.interval.ms"] = 3_600_000.into();
+    let (cluster, bootstrap) = site.original(1)?;
+    let point = back_up_records(site, &cluster)?;
     for record in [DELETED_RECORD, KEPT_RECORD, DELETED_TOPICS_RECORD] {
-        hide_folder_of(lab, record)?;
+        hide_folder_of(site, record)?;
     }
 
-    let expected = lab.read(&bootstrap, &["orders", "people"])?;
-    lab.exits(&format!("backups verify {point} --url BUCKET"), 0, "Intact")?;
-    let (drill, new) = lab.up(&format!("--restore BUCKET --data-dir drill --point {point} --exact"))?;
-    same(&expected, &lab.read(&new, &["orders", "people"])?).context("the restored cluster")?;
+    let expected = site.read(&bootstrap, &["orders", "people"])?;
+    site.exits(&format!("backups verify {point} --url BUCKET"), 0, "Intact")?;
+    let (drill, new) = site.up(&format!("--restore BUCKET --data-dir drill --point {point} --exact"))?;
+    same(&expected, &site.read(&new, &["orders", "people"])?).context("the restored cluster")?;
     drill.stop(Signal::TERM)?;
 
-    lab.ottla(&format!("backups restore orders --as restored --point {point} -b {bootstrap}"))?;
-    same(&expected, &lab.read(&bootstrap, &["restored", "people"])?).context("the restored topic")?;
-    lab.ottla(&format!("topics delete restored --yes -b {bootstrap}"))?;
+    site.ottla(&format!("backups restore orders --as restored --point {point} -b {bootstrap}"))?;
+    same(&expected, &site.read(&bootstrap, &["restored", "people"])?).context("the restored topic")?;
+    site.ottla(&format!("topics delete restored --yes -b {bootstrap}"))?;
 
-    erase_hidden_objects(lab, &bootstrap)
+    erase_hidden_objects(site, &bootstrap)
 }
 
 /// Writes the three records, and returns the name of a point that has them.
-fn back_up_records(lab: &Lab<'_>, cluster: &Up) -> Result<String> {
+fn back_up_records(site: &BackupSite<'_>, cluster: &Up) -> Result<String> {
     let bootstrap = cluster.text("/bootstrap")?;
-    lab.ottla(&format!("topics create people -p 1 -b {bootstrap}"))?;
+    site.ottla(&format!("topics create people -p 1 -b {bootstrap}"))?;
     let records = [
         ("orders", "0", DELETED_RECORD),
         ("orders", "1", KEPT_RECORD),
         ("people", "0", DELETED_TOPICS_RECORD),
     ];
     for (topic, partition, record) in records {
-        cluster.ottla(lab.context, &["produce", topic, "-p", partition], record)?;
+        cluster.ottla(&["produce", topic, "-p", partition], record)?;
     }
 
-    let point = lab.create_point(&bootstrap)?;
+    let point = site.create_point(&bootstrap)?;
     for (.., record) in records {
-        ensure!(!lab.bucket.keys_with(record)?.is_empty(), "no object has {record}");
+        ensure!(!site.bucket.keys_with(record)?.is_empty(), "no object has {record}");
     }
     Ok(point)
 }
 
 /// The first step of "Erase records" in `docs/operations/manage-a-bucket.md`.
-fn delete_records_and_topic(lab: &Lab<'_>, bootstrap: &str) -> Result<()> {
-    lab.ottla(&format!("topics delete-records orders:0 --all --execute -b {bootstrap}"))?;
-    lab.ottla(&format!("topics delete people --yes -b {bootstrap}")).map(drop)
+fn delete_records_and_topic(site: &BackupSite<'_>, bootstrap: &str) -> Result<()> {
+    site.ottla(&format!("topics delete-records orders:0 --all --execute -b {bootstrap}"))?;
+    site.ottla(&format!("topics delete people --yes -b {bootstrap}")).map(drop)
 }
 
 /// The records leave at once. But a hidden folder may have more, so the erasure ends only when the store lists it again.
-fn erase_hidden_objects(lab: &Lab<'_>, bootstrap: &str) -> Result<()> {
-    delete_records_and_topic(lab, bootstrap)?;
-    lab.ottla(&format!("backups delete --before now --execute -b {bootstrap}"))?;
-    eventually("the records to be erased", || are_erased(lab))?;
+fn erase_hidden_objects(site: &BackupSite<'_>, bootstrap: &str) -> Result<()> {
+    delete_records_and_topic(site, bootstrap)?;
+    site.ottla(&format!("backups delete --before now --execute -b {bootstrap}"))?;
+    eventually("the records to be erased", || are_erased(site))?;
 
     let erasure =
-        || Ok::<_, anyhow::Error>(lab.item(&format!("backups status -b {bootstrap}"))?["erasure"].take());
+        || Ok::<_, anyhow::Error>(site.item(&format!("backups status -b {bootstrap}"))?["erasure"].take());
     eventually("the erasure to name the hidden partition", || {
         let erasure = erasure()?;
         ensure!(
@@ -122,37 +122,37 @@ fn erase_hidden_objects(lab: &Lab<'_>, bootstrap: &str) -> Result<()> {
         Ok(())
     })?;
 
-    let Bucket::S3 { client, prefix } = &lab.bucket else { bail!("the scenario needs an S3 store") };
+    let Bucket::S3 { client, prefix } = &site.bucket else { bail!("the scenario needs an S3 store") };
     client.remove_old_versions(&format!("{prefix}topics/"))?;
     eventually_within("the end of the erasure", TIMERS_LIMIT, || {
         let erasure = erasure()?;
         ensure!(erasure["state"] == "Complete", "{erasure}");
         Ok(())
     })?;
-    are_erased(lab)?;
-    has_the_rest(lab)
+    are_erased(site)?;
+    has_the_rest(site)
 }
 
-fn are_erased(lab: &Lab<'_>) -> Result<()> {
-    is_gone(lab, DELETED_RECORD)?;
-    is_gone(lab, DELETED_TOPICS_RECORD)
+fn are_erased(site: &BackupSite<'_>) -> Result<()> {
+    is_gone(site, DELETED_RECORD)?;
+    is_gone(site, DELETED_TOPICS_RECORD)
 }
 
-fn is_gone(lab: &Lab<'_>, record: &str) -> Result<()> {
-    let keys = lab.bucket.keys_with(record)?;
+fn is_gone(site: &BackupSite<'_>, record: &str) -> Result<()> {
+    let keys = site.bucket.keys_with(record)?;
     ensure!(keys.is_empty(), "{record} is still in {keys:?}");
     Ok(())
 }
 
-fn has_the_rest(lab: &Lab<'_>) -> Result<()> {
-    ensure!(!lab.bucket.keys_with(KEPT_RECORD)?.is_empty(), "no object has {KEPT_RECORD}");
-    lab.exits("backups verify --url BUCKET", 0, "Intact")
+fn has_the_rest(site: &BackupSite<'_>) -> Result<()> {
+    ensure!(!site.bucket.keys_with(KEPT_RECORD)?.is_empty(), "no object has {KEPT_RECORD}");
+    site.exits("backups verify --url BUCKET", 0, "Intact")
 }
 
 /// Puts delete markers before all objects of a record's partition, as its retention does in time.
-fn hide_folder_of(lab: &Lab<'_>, record: &str) -> Result<()> {
-    let Bucket::S3 { client, prefix } = &lab.bucket else { bail!("the scenario needs an S3 store") };
-    let key = lab.bucket.keys_with(record)?.pop().context("no object has the record")?;
+fn hide_folder_of(site: &BackupSite<'_>, record: &str) -> Result<()> {
+    let Bucket::S3 { client, prefix } = &site.bucket else { bail!("the scenario needs an S3 store") };
+    let key = site.bucket.keys_with(record)?.pop().context("no object has the record")?;
     let (folder, _) = key.rsplit_once('/').context("the object is in no folder")?;
     let folder = format!("{prefix}{folder}/");
 

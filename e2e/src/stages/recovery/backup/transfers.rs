@@ -14,10 +14,11 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::lab::Lab;
+use super::site::BackupSite;
 use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::context::Context;
-use crate::harness::mirror::{eventually, maker};
+use crate::harness::mirror::maker;
+use crate::harness::wait::eventually;
 use books::Books;
 
 const BROKER_COUNT: u32 = 3;
@@ -53,15 +54,15 @@ struct Point {
     progress: Progress,
 }
 
-pub(super) fn continue_from_points(lab: &mut Lab<'_>) -> Result<()> {
-    lab.spec["config"]["transaction.state.log.num.partitions"] = BROKER_COUNT.into();
-    lab.spec["config"]["log.retention.check.interval.ms"] = 1000.into();
-    let mut application = Application::start(lab.context)?;
-    let points = run_original(lab, &mut application)?;
+pub(super) fn continue_from_points(site: &mut BackupSite<'_>) -> Result<()> {
+    site.spec["config"]["transaction.state.log.num.partitions"] = BROKER_COUNT.into();
+    site.spec["config"]["log.retention.check.interval.ms"] = 1000.into();
+    let mut application = Application::start(site.context)?;
+    let points = run_original(site, &mut application)?;
 
     let mut failures = Vec::new();
     for point in &points {
-        if let Err(error) = continue_from(lab, &mut application, point) {
+        if let Err(error) = continue_from(site, &mut application, point) {
             failures.push(format!("{}: {error:#}", point.name));
         }
     }
@@ -73,15 +74,15 @@ pub(super) fn continue_from_points(lab: &mut Lab<'_>) -> Result<()> {
         failures.join("\n")
     );
 
-    most_points_are_consistent(lab)
+    most_points_are_consistent(site)
 }
 
 /// Requests points while the application runs, and stops the cluster.
-fn run_original(lab: &mut Lab<'_>, application: &mut Application) -> Result<Vec<Point>> {
-    let (original, bootstrap) = lab.original(BROKER_COUNT)?;
+fn run_original(site: &mut BackupSite<'_>, application: &mut Application) -> Result<Vec<Point>> {
+    let (original, bootstrap) = site.original(BROKER_COUNT)?;
     for (topic, configs) in TOPICS {
         let configs: String = configs.iter().map(|config| format!(" --config {config}")).collect();
-        lab.ottla(&format!(
+        site.ottla(&format!(
             "topics create {topic} -p {TELLER_COUNT} -r {BROKER_COUNT}{configs} -b {bootstrap}"
         ))?;
     }
@@ -95,9 +96,9 @@ fn run_original(lab: &mut Lab<'_>, application: &mut Application) -> Result<Vec<
     })?;
 
     let mut points = Vec::new();
-    for _ in 0..lab.context.by_depth(2, 12, 100) {
+    for _ in 0..site.context.by_depth(2, 12, 100) {
         std::thread::sleep(Duration::from_millis(fastrand::u64(..POINT_DISTANCE_MS_MAX)));
-        points.push(request_point(lab, application, &bootstrap)?);
+        points.push(request_point(site, application, &bootstrap)?);
     }
 
     // Without this check, a mistake of the application would look like one of the restore.
@@ -108,13 +109,13 @@ fn run_original(lab: &mut Lab<'_>, application: &mut Application) -> Result<Vec<
 }
 
 /// A new point that does not say that it is inconsistent.
-fn request_point(lab: &Lab<'_>, application: &mut Application, bootstrap: &str) -> Result<Point> {
+fn request_point(site: &BackupSite<'_>, application: &mut Application, bootstrap: &str) -> Result<Point> {
     let mut reasons = Vec::new();
     loop {
         let progress = application.call("progress", bootstrap)?;
-        let name = lab.create_point(bootstrap)?;
+        let name = site.create_point(bootstrap)?;
 
-        let listed = lab.items(&format!("backups list -b {bootstrap}"))?;
+        let listed = site.items(&format!("backups list -b {bootstrap}"))?;
         let point = listed.iter().find(|point| point["point"] == name).context("the point is not listed")?;
         if point["consistent"] != false {
             return Ok(Point { name, progress });
@@ -125,10 +126,10 @@ fn request_point(lab: &Lab<'_>, application: &mut Application, bootstrap: &str) 
     }
 }
 
-fn continue_from(lab: &Lab<'_>, application: &mut Application, point: &Point) -> Result<()> {
+fn continue_from(site: &BackupSite<'_>, application: &mut Application, point: &Point) -> Result<()> {
     let Point { name, progress } = point;
     let (restored, bootstrap) =
-        lab.up(&format!("-f main.yaml --data-dir {name} --restore --point {name} --exact"))?;
+        site.up(&format!("-f main.yaml --data-dir {name} --restore --point {name} --exact"))?;
 
     // An empty cluster would have right balances too.
     let Books { orders, debits, .. } = application.read_books(&bootstrap)?;
@@ -147,8 +148,8 @@ fn continue_from(lab: &Lab<'_>, application: &mut Application, point: &Point) ->
 }
 
 /// Nothing has disturbed the cluster, so its periodic points count too.
-fn most_points_are_consistent(lab: &Lab<'_>) -> Result<()> {
-    let points = lab.items("backups list --url BUCKET")?;
+fn most_points_are_consistent(site: &BackupSite<'_>) -> Result<()> {
+    let points = site.items("backups list --url BUCKET")?;
     let others: Vec<&Value> = points.iter().filter(|point| point["consistent"] != true).collect();
     let reasons: Vec<String> = others.iter().map(|point| point["inconsistency"].to_string()).collect();
     ensure!(

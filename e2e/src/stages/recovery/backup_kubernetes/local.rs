@@ -17,9 +17,9 @@ pub fn same_fields(context: &Context) -> Result<()> {
     let conditional = "{ifBackupExists: true}";
 
     let first_day = start("data", conditional, "config: {retention.ms: -1}")?;
-    first_day.ottla(context, &["produce", "orders"], "a\nb\n")?;
-    first_day.ottla(context, &["backups", "create"], "")?;
-    first_day.ottla(context, &["topics", "delete", "orders", "--yes"], "")?;
+    first_day.ottla(&["produce", "orders"], "a\nb\n")?;
+    first_day.ottla(&["backups", "create"], "")?;
+    first_day.ottla(&["topics", "delete", "orders", "--yes"], "")?;
     first_day.stop(Signal::TERM)?;
 
     let refusal =
@@ -29,11 +29,11 @@ pub fn same_fields(context: &Context) -> Result<()> {
         "the refusal is {refusal:?}"
     );
 
-    has_topic(context, start("data", conditional, "restore: {}")?)?;
-    has_topic(context, start("data", conditional, "")?)?;
+    has_topic(start("data", conditional, "restore: {}")?)?;
+    has_topic(start("data", conditional, "")?)?;
 
     // Only Kafka tells a new data directory that the retention was inherited.
-    has_topic(context, start("rebuilt", conditional, "")?)?;
+    has_topic(start("rebuilt", conditional, "")?)?;
 
     let empty = start("empty", "null", "")?;
     let notes = std::fs::read_to_string(empty.log())?;
@@ -42,11 +42,11 @@ pub fn same_fields(context: &Context) -> Result<()> {
 }
 
 /// Checks the records and the restored config, and stops the cluster.
-fn has_topic(context: &Context, up: Up) -> Result<()> {
-    let records = up.ottla(context, &["consume", "orders", "--from-beginning", "--exit-at-end"], "")?.stdout;
+fn has_topic(up: Up) -> Result<()> {
+    let records = up.ottla(&["consume", "orders", "--from-beginning", "--exit-at-end"], "")?.stdout;
     ensure!(records == "a\nb\n", "the records are {records:?}");
 
-    let configs = up.ottla(context, &["configs", "describe", "topic", "orders"], "")?.stdout;
+    let configs = up.ottla(&["configs", "describe", "topic", "orders"], "")?.stdout;
     ensure!(configs.contains("retention.ms"), "the restored retention was reset: {configs}");
     up.stop(Signal::TERM)
 }

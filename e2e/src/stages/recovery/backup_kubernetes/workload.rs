@@ -1,7 +1,6 @@
 //! A transactional writer and a consumer group that run until their cluster is gone, and what a restore owes them.
 
 use std::collections::BTreeSet;
-use std::process::Command;
 use std::sync::mpsc::{self, Receiver};
 
 use anyhow::{Context as _, Result, ensure};
@@ -10,7 +9,9 @@ use serde_json::Value;
 use crate::harness::lab::bucket::{now, point_time};
 use crate::harness::lab::{LIMIT, Lab, text};
 use crate::harness::mirror::clients::{Clients, Record};
-use crate::harness::process::{self, Process};
+use crate::harness::ottla::Ottla;
+use crate::harness::process::Process;
+use crate::harness::wait;
 
 const TOPIC: &str = "orders";
 const GROUP: &str = "billing";
@@ -34,10 +35,9 @@ impl Workload {
     pub fn start(lab: &Lab, cluster: &str) -> Result<Self> {
         let bootstrap = lab.bootstrap(cluster)?;
         let mut clients = Clients::start(lab.context)?;
-        let mut command = Command::new(lab.context.cli()?);
+        let consume = Ottla::new(lab.context)?.args(CONSUME).bootstrap_variable(&bootstrap);
         let log = lab.context.scratch("consumer")?.join("log");
-        let consumer =
-            Process::spawn("the consumer", command.args(CONSUME).env("OTTLA_BOOTSTRAP", &bootstrap), &log)?;
+        let consumer = Process::spawn("the consumer", &mut consume.into_command(), &log)?;
         let mut round = move || -> Result<Snapshot> {
             for commits in [false, true] {
                 clients.begin(&bootstrap, "writer", TOPIC, 6)?;
@@ -48,9 +48,8 @@ impl Workload {
             Ok(Snapshot { records, offset, seconds: now()? })
         };
 
-        let first = process::wait_for("a committed offset", LIMIT, || {
-            Ok(Some(round()?).filter(|it| it.offset > Some(0)))
-        });
+        let first =
+            wait::until("a committed offset", LIMIT, || Ok(Some(round()?).filter(|it| it.offset > Some(0))));
         let (sender, snapshots) = mpsc::channel();
         let mut next = Ok(first?);
         std::thread::spawn(move || {

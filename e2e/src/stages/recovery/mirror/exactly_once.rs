@@ -5,9 +5,9 @@ use serde_json::json;
 
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::{Clients, Record, same};
-use crate::harness::mirror::eventually;
 use crate::harness::mirror::formats::check_syncs;
 use crate::harness::mirror::worker::{self, Worker};
+use crate::harness::wait::eventually;
 
 /// Copies `topic`, which it creates, while the worker is killed `kills` times and stopped once. Each kill costs the
 /// session timeout of the workers' group.

@@ -5,9 +5,9 @@ use serde_json::json;
 
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::Clients;
-use crate::harness::mirror::eventually;
 use crate::harness::mirror::formats::{check_syncs, decode};
 use crate::harness::mirror::worker::{self, Worker};
+use crate::harness::wait::eventually;
 
 const TOPIC: &str = "orders";
 const COPY: &str = "a.orders";

@@ -5,9 +5,9 @@ use serde_json::{Value, json};
 
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::Clients;
-use crate::harness::mirror::eventually;
 use crate::harness::mirror::worker::{self, Worker};
 use crate::harness::tally::Checks;
+use crate::harness::wait::eventually;
 
 const CODECS: &str = "kept-codecs";
 const COMPACTED: &str = "kept-compacted";

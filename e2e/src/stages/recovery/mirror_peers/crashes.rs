@@ -9,7 +9,8 @@ use crate::harness::broker::{Broker, CLUSTER_ID, Kind};
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::{Clients, Record, same};
 use crate::harness::mirror::worker::{self, Worker};
-use crate::harness::mirror::{TARGET_CLUSTER_ID, eventually, start_broker};
+use crate::harness::mirror::{TARGET_CLUSTER_ID, start_broker};
+use crate::harness::wait::eventually;
 
 const TOPIC: &str = "orders";
 

@@ -6,10 +6,10 @@ use serde_json::json;
 use crate::harness::broker::{CLUSTER_ID, Kind};
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::Clients;
-use crate::harness::mirror::formats;
 use crate::harness::mirror::maker::MirrorMaker;
 use crate::harness::mirror::worker::{self, Worker};
-use crate::harness::mirror::{TARGET_CLUSTER_ID, eventually, start_broker};
+use crate::harness::mirror::{TARGET_CLUSTER_ID, formats, start_broker};
+use crate::harness::wait::eventually;
 
 const TOPIC: &str = "orders";
 const COPY: &str = "a.orders";

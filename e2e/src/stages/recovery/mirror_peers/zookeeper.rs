@@ -11,8 +11,9 @@ use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::mirror::clients::Clients;
 use crate::harness::mirror::worker::{self, Worker};
-use crate::harness::mirror::{TARGET_CLUSTER_ID, eventually, start_broker};
+use crate::harness::mirror::{TARGET_CLUSTER_ID, start_broker};
 use crate::harness::process::{self, Process};
+use crate::harness::wait::eventually;
 
 /// Kafka 2.8 and its ZooKeeper.
 struct OldCluster {

@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use crate::harness::clients::applications::{self, Application, KAFKA_GO};
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::same;
+use crate::harness::wait::{self, Pace};
 
 /// How long all readers together may take for the records of one round.
 const LIMIT: Duration = Duration::from_secs(60);
@@ -35,9 +36,12 @@ impl Readers {
         let deadline = Instant::now() + LIMIT;
         for (reader, _) in self.0.iter_mut().filter(|(_, outcome)| outcome.is_ok()) {
             let count = expected(reader).len();
-            while reader.records()?.len() < count && !reader.has_exited()? && Instant::now() < deadline {
-                std::thread::sleep(POLL_INTERVAL);
-            }
+            // A reader that is still behind at the deadline fails its own check below.
+            wait::poll(
+                Pace::Every(POLL_INTERVAL),
+                deadline.saturating_duration_since(Instant::now()),
+                || Ok((reader.records()?.len() >= count || reader.has_exited()?).then_some(())),
+            )?;
         }
         std::thread::sleep(IDLE_TIME);
 

@@ -52,7 +52,7 @@ impl Azurite {
             port,
         };
         std::fs::write(&azurite.credentials, format!("AZURE_STORAGE_ACCOUNT_KEY={key}\n"))?;
-        super::lab::eventually("Azurite's container", || azurite.create_container())?;
+        super::site::eventually("Azurite's container", || azurite.create_container())?;
         Ok(azurite)
     }
 

@@ -5,41 +5,41 @@ use std::fs;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
 
-use super::lab::{Lab, TOPIC, eventually, first_item};
+use super::site::{TOPIC, TieredSite, eventually, first_item};
 use crate::harness::broker::{CLUSTER_ID, Kind};
 use crate::harness::mirror::clients::same;
 use crate::harness::mirror::start_broker;
 
 /// The log starts within a compressed batch, and the bucket ends before the markers of two transactions.
-pub(super) fn export(lab: &mut Lab<'_>) -> Result<()> {
-    let broker = lab.start_with_topic(&[])?;
-    let broker = lab.restart(broker, &[])?;
+pub(super) fn export(site: &mut TieredSite<'_>) -> Result<()> {
+    let broker = site.start_with_topic(&[])?;
+    let broker = site.restart(broker, &[])?;
     let address = &broker.bootstrap();
-    lab.clients.call::<i64>(
+    site.clients.call::<i64>(
         "produce",
         address,
         json!({"topic": TOPIC, "count": 50, "settings": {"compression.type": "gzip"}}),
     )?;
-    lab.clients.produce_transactions(address, TOPIC)?;
-    lab.clients.begin(address, "first", TOPIC, 3)?;
-    lab.clients.begin(address, "second", TOPIC, 3)?;
+    site.clients.produce_transactions(address, TOPIC)?;
+    site.clients.begin(address, "first", TOPIC, 3)?;
+    site.clients.begin(address, "second", TOPIC, 3)?;
 
-    let end = lab.clients.begin(address, "open", TOPIC, 3)?;
-    lab.clients.end("first", true)?;
-    lab.clients.end("second", false)?;
-    lab.ottla(&broker, "topics delete-records orders --before-offset 120 --execute")?;
+    let end = site.clients.begin(address, "open", TOPIC, 3)?;
+    site.clients.end("first", true)?;
+    site.clients.end("second", false)?;
+    site.ottla(&broker, "topics delete-records orders --before-offset 120 --execute")?;
     eventually("the upload", || {
-        let found = lab.verify(&broker)?;
+        let found = site.verify(&broker)?;
         ensure!(found["startOffset"] == 120 && found["endOffset"] == end, "{found}");
         Ok(())
     })?;
 
-    let expected = lab.clients.read(address, TOPIC)?;
+    let expected = site.clients.read(address, TOPIC)?;
     let source = broker.kill()?;
     for kind in [Kind::Ottla, Kind::Kafka] {
-        let target = start_broker(lab.context, Kind::Ottla, CLUSTER_ID)?;
+        let target = start_broker(site.context, Kind::Ottla, CLUSTER_ID)?;
         target.create_topic(TOPIC, 1, &[])?;
-        lab.produce(&target, 1, 100)?;
+        site.produce(&target, 1, 100)?;
 
         let volume = target.stop(&[])?.0;
         let metadata = fs::read_to_string(volume.partition(TOPIC, 0).join("partition.metadata"))?;
@@ -47,35 +47,35 @@ pub(super) fn export(lab: &mut Lab<'_>) -> Result<()> {
         let words = format!(
             "remote export orders -c server.properties --to out --segment-bytes 2KiB --as-topic-id {id} -o json"
         );
-        let exported = first_item(&lab.run(&source, &words)?.success("export")?)?;
+        let exported = first_item(&site.run(&source, &words)?.success("export")?)?;
         ensure!(exported["addedMarkers"] == 2 && exported["segments"].as_u64() > Some(2), "{exported}");
-        ensure!(lab.run(&source, &words)?.stderr.contains("exists"), "an export was overwritten");
+        ensure!(site.run(&source, &words)?.stderr.contains("exists"), "an export was overwritten");
 
         fs::remove_dir_all(volume.partition(TOPIC, 0))?;
         fs::rename(source.file("out/orders-0"), volume.partition(TOPIC, 0))?;
-        let target = volume.start(lab.context, kind)?;
-        same(&expected, &lab.clients.read(&target.bootstrap(), TOPIC)?).context(kind)?;
+        let target = volume.start(site.context, kind)?;
+        same(&expected, &site.clients.read(&target.bootstrap(), TOPIC)?).context(kind)?;
         ensure!(
-            lab.clients.produce(&target.bootstrap(), TOPIC, 1)? == end + 2,
+            site.clients.produce(&target.bootstrap(), TOPIC, 1)? == end + 2,
             "{kind} does not continue the log"
         );
     }
     Ok(())
 }
 
-pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
-    let broker = lab.start_with_topic(&[("ottla.remote.memory.bytes", "2097152")])?;
+pub(super) fn corruption(site: &mut TieredSite<'_>) -> Result<()> {
+    let broker = site.start_with_topic(&[("ottla.remote.memory.bytes", "2097152")])?;
     // Enough objects for a page.
-    lab.produce(&broker, 530, 400_000)?;
-    lab.offload(&broker)?;
+    site.produce(&broker, 530, 400_000)?;
+    site.offload(&broker)?;
 
     let id = eventually("the deletion of replaced objects", || {
-        let found = lab.verify(&broker)?;
+        let found = site.verify(&broker)?;
         ensure!(found["orphans"] == 0, "{found}");
         Ok(found["topicId"].as_str().context("no topic id")?.to_owned())
     })?;
     let volume = broker.kill()?;
-    let url = lab.store.properties(&lab.prefix)?.remove(0).1;
+    let url = site.store.properties(&site.prefix)?.remove(0).1;
     let folder = std::path::Path::new(url.trim_start_matches("file://")).join(format!("topics/{id}/0"));
     let mut names: Vec<_> =
         fs::read_dir(&folder)?.flatten().map(|it| it.file_name().display().to_string()).collect();
@@ -90,7 +90,7 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
     };
 
     let expect = |corrupt: &[&str], orphans: Option<u64>| {
-        let output = lab.run(&volume, "remote verify -c server.properties -o json")?;
+        let output = site.run(&volume, "remote verify -c server.properties -o json")?;
         let found = first_item(&output)?;
         ensure!(output.status.code() == Some(3) && found["orphans"].as_u64() == orphans, "{found}");
         let problems = found["problems"].as_array().into_iter().flatten();
@@ -103,7 +103,7 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
     fs::write(folder.join(data[5]), "")?;
     expect(&data[1..6], Some(1))?;
 
-    let refused = lab.run(&volume, "remote export orders -c server.properties --to out")?;
+    let refused = site.run(&volume, "remote export orders -c server.properties --to out")?;
     ensure!(
         refused.stderr.contains(data[1]) && fs::read_dir(volume.file("out"))?.count() == 0,
         "{}",
@@ -117,7 +117,7 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
         let words = format!(
             "remote export orders -c server.properties --to {option} --{option}-offset {offset} -o json"
         );
-        let exported = first_item(&lab.run(&volume, &words)?.success("export")?)?;
+        let exported = first_item(&site.run(&volume, &words)?.success("export")?)?;
         ensure!(exported[field] == offset && exported["sizeBytes"] != 0, "{exported}");
     }
 
@@ -126,20 +126,20 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
         expect(&[name], None)?;
     }
 
-    let refused = lab.run(&volume, "remote export orders -c server.properties --to out")?;
+    let refused = site.run(&volume, "remote export orders -c server.properties --to out")?;
     ensure!(refused.stderr.contains("head is corrupt"), "{}", refused.text());
     Ok(())
 }
 
 /// The last object is replaced, and retention deletes the first ones.
-pub(super) fn live(lab: &mut Lab<'_>) -> Result<()> {
-    let broker = lab
+pub(super) fn live(site: &mut TieredSite<'_>) -> Result<()> {
+    let broker = site
         .start_with_topic(&[("ottla.remote.memory.bytes", "2097152"), ("log.retention.bytes", "1000000")])?;
-    lab.offload(&broker)?;
+    site.offload(&broker)?;
     for round in 0..25 {
-        lab.produce(&broker, 20, 5000)?;
-        ensure!(lab.verify(&broker)?["state"] == "Intact");
-        lab.ottla(&broker, &format!("remote export orders -c server.properties --to out-{round}"))?;
+        site.produce(&broker, 20, 5000)?;
+        ensure!(site.verify(&broker)?["state"] == "Intact");
+        site.ottla(&broker, &format!("remote export orders -c server.properties --to out-{round}"))?;
     }
     Ok(())
 }

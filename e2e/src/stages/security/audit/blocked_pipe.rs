@@ -13,9 +13,9 @@ use crate::harness::broker::{self, Kind, Volume};
 use crate::harness::clients::probe::Probe;
 use crate::harness::clients::{batch, http};
 use crate::harness::context::Context;
-use crate::harness::mirror::eventually;
-use crate::harness::process::{self, Process};
+use crate::harness::process::Process;
 use crate::harness::tally::Checks;
+use crate::harness::wait::{self, eventually};
 
 /// The lowest limit, which gives the smallest queue.
 const MEMORY_LIMIT: &str = "33554432";
@@ -34,7 +34,7 @@ pub(super) fn run(context: &Context, checks: &mut Checks) -> Result<()> {
     let mut command = volume.command(context, Kind::Ottla)?;
     let (mut broker, _input, output) =
         Process::spawn_piped("ottla broker", &mut command, &volume.file("log"))?;
-    process::wait_for("the broker", LIMIT, || Ok(broker::ready(volume.address()).then_some(())))?;
+    wait::until("the broker", LIMIT, || Ok(broker::ready(volume.address()).then_some(())))?;
 
     cause_denials(&listeners, "first")?;
     let dropped_count = dropped_count(&volume)?;

@@ -15,9 +15,9 @@ use crate::harness::broker::audit::{self, has_fields};
 use crate::harness::broker::listeners::PASSWORD;
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
-use crate::harness::mirror::eventually;
 use crate::harness::process::Process;
 use crate::harness::tally::Checks;
+use crate::harness::wait::eventually;
 
 const REGISTER: &str = "POST /subjects/orders-value/versions";
 

@@ -1,23 +1,25 @@
 //! Two nodes of Ottla log in to each other with Kerberos, from a JAAS file.
 
-use std::process::Command;
-
 use anyhow::Result;
 
 use super::LIMIT;
-use super::lab::{ALICE, Lab, SERVICE, TOPIC};
+use super::realms::{ALICE, Realms, SERVICE, TOPIC};
 use crate::harness::broker::{CLUSTER_ID, Kind, Volume};
 use crate::harness::host::port::Port;
-use crate::harness::process;
+use crate::harness::ottla::Ottla;
 use crate::harness::servers::kdc;
+use crate::harness::wait;
 
-pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
-    if lab.broker.kind() != Kind::Ottla {
+pub(super) fn run(realms: &mut Realms<'_>) -> Result<()> {
+    if realms.broker.kind() != Kind::Ottla {
         return Ok(());
     }
-    let context = lab.context;
-    let jaas_file = lab.broker.volume().file("jaas.conf");
-    std::fs::write(&jaas_file, format!("KafkaServer {{\n{}\n}};\n", kdc::jaas_entry(&lab.keytab, SERVICE)))?;
+    let context = realms.context;
+    let jaas_file = realms.broker.volume().file("jaas.conf");
+    std::fs::write(
+        &jaas_file,
+        format!("KafkaServer {{\n{}\n}};\n", kdc::jaas_entry(&realms.keytab, SERVICE)),
+    )?;
     let ports = [Port::reserve()?, Port::reserve()?, Port::reserve()?];
     let [controller, first, second] = ports.each_ref().map(|port| format!("localhost:{}", port.number()));
     let start = |id, roles, listeners: &str, format_option| {
@@ -40,12 +42,14 @@ pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
 
         let login_option = format!("-Djava.security.auth.login.config={}", jaas_file.display());
         volume.add_java_option(&login_option);
-        volume.add_java_option(&lab.kdc.java_option());
+        volume.add_java_option(&realms.kdc.java_option());
 
-        let mut format = Command::new(context.cli()?);
-        format.args(["storage", "format", format_option, "-t", CLUSTER_ID, "-c"]).arg(volume.properties());
-        format.env("KAFKA_OPTS", format!("{login_option} {}", lab.kdc.java_option()));
-        process::run("storage format", &mut format, LIMIT)?.success("storage format")?;
+        Ottla::new(context)?
+            .args(["storage", "format", format_option, "-t", CLUSTER_ID, "-c"])
+            .arg(volume.properties())
+            .env("KAFKA_OPTS", format!("{login_option} {}", realms.kdc.java_option()))
+            .limit(LIMIT)
+            .run()?;
         volume.start(context, Kind::Ottla)
     };
     let combined = start(
@@ -55,16 +59,16 @@ pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
         "--standalone",
     )?;
     let _broker = start("2", "broker", &format!("NODES://{second}"), "--no-initial-controllers")?;
-    process::wait_for("the second broker to register", LIMIT, || {
+    wait::until("the second broker to register", LIMIT, || {
         Ok((combined.probe()?.metadata(Some(&[]))?.brokers.len() == 2).then_some(()))
     })?;
 
-    let file = lab.keytab_login(ALICE)?;
+    let file = realms.keytab_login(ALICE)?;
     std::fs::write(&file, format!("{}bootstrap.servers={second}\n", std::fs::read_to_string(&file)?))?;
-    lab.ottla(
+    realms.ottla(
         &file,
         &format!("topics create {TOPIC} --replication-factor 2 --config min.insync.replicas=2"),
     )?;
-    lab.check("a record is replicated over GSSAPI", lab.java.round_trip(&file));
+    realms.check("a record is replicated over GSSAPI", realms.java.round_trip(&file));
     Ok(())
 }

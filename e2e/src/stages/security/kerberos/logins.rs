@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
-use super::lab::{ALICE, Lab, MAIN, SERVICE, TOPIC};
+use super::realms::{ALICE, MAIN, Realms, SERVICE, TOPIC};
 use crate::harness::clients::java_driver::JavaDriver;
 use crate::harness::context::Context;
 use crate::harness::servers::kdc::{self, Kdc};
@@ -66,7 +66,7 @@ impl Java {
     }
 }
 
-impl Lab<'_> {
+impl Realms<'_> {
     /// A new ticket of [`ALICE`] for the broker.
     pub(super) fn ticket(&self) -> Result<Prepared> {
         self.java.prepare(&self.kdc, ALICE, SERVICE, false)

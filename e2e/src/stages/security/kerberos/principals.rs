@@ -2,8 +2,8 @@
 
 use anyhow::Result;
 
-use super::lab::{Lab, MAIN, MAPPED, OTHER_REALM, REALM, SERVICE};
 use super::logins::{CLOSED, REFUSED};
+use super::realms::{MAIN, MAPPED, OTHER_REALM, REALM, Realms, SERVICE};
 
 pub(super) const RULES: [&str; 12] = [
     r"RULE:[1:$1@$0](partner.*@OTHER\.TEST)s/@.*/-other/",
@@ -41,23 +41,24 @@ const NAMES: [(&str, Option<&str>, Option<&str>); 16] = [
     ("admin@OTHER.TEST", None, None),
 ];
 
-pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
+pub(super) fn run(realms: &mut Realms<'_>) -> Result<()> {
     const NOT_ADMITTED: &str = "not admitted";
-    for kdc in [&lab.kdc, &lab.other_kdc] {
+    for kdc in [&realms.kdc, &realms.other_kdc] {
         kdc.admin(&["addprinc", "-pw", "trust", &format!("krbtgt/{REALM}@{OTHER_REALM}")])?;
     }
 
     for (name, by_default, by_rules) in NAMES {
-        let kdc = if name.ends_with(REALM) { &lab.kdc } else { &lab.other_kdc };
+        let kdc = if name.ends_with(REALM) { &realms.kdc } else { &realms.other_kdc };
         kdc.add_principal(name, &[])?;
         for (listener, user) in [(MAIN, by_default), (MAPPED, by_rules)] {
-            let outcome =
-                lab.java.present(lab.java.prepare(kdc, name, SERVICE, false)?, &lab.address(listener));
+            let outcome = realms
+                .java
+                .present(realms.java.prepare(kdc, name, SERVICE, false)?, &realms.address(listener));
             // Apache Kafka applies the rules after the login, and can then only close the connection.
             let outcome =
                 outcome.map(|it| if it == REFUSED || it == CLOSED { NOT_ADMITTED.to_owned() } else { it });
             let expected = user.map_or(NOT_ADMITTED.to_owned(), |user| format!("User:{user}"));
-            lab.expect(format_args!("{name} on {listener}"), outcome, &expected);
+            realms.expect(format_args!("{name} on {listener}"), outcome, &expected);
         }
     }
     Ok(())

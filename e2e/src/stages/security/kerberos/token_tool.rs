@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use regex::Regex;
 
 use super::LIMIT;
-use super::lab::{Lab, MAIN};
+use super::realms::{MAIN, Realms};
 use super::tokens::Token;
 use crate::harness::compat::kafka_tools::{Jvm, Printed};
 use crate::harness::ottla::scripts::Scripts;
@@ -58,11 +58,11 @@ const STEPS: &[(&str, &str, &str)] = &[
     ("owner", EXPIRE, "Completed expire"),
 ];
 
-pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
-    let mut jvm = Jvm::start(lab.context, None)?;
-    let scripts = Scripts::install(lab.context)?;
-    let of_kafka = play(lab, |arguments| jvm.run_exactly(TOOL, arguments, ""))?;
-    let of_ottla = play(lab, |arguments| {
+pub(super) fn run(realms: &mut Realms<'_>) -> Result<()> {
+    let mut jvm = Jvm::start(realms.context, None)?;
+    let scripts = Scripts::install(realms.context)?;
+    let of_kafka = play(realms, |arguments| jvm.run_exactly(TOOL, arguments, ""))?;
+    let of_ottla = play(realms, |arguments| {
         let output = process::run(TOOL, Command::new(scripts.path(TOOL)).args(arguments), LIMIT)?;
         Ok(Printed { code: output.status.code().unwrap_or(-1), text: output.text(), stdout: output.stdout })
     })?;
@@ -73,37 +73,37 @@ pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
             ensure!(kafka.text.contains(expected), "expected `{expected}` in {}", kafka.text);
             Ok(())
         };
-        lab.check(format_args!("Kafka's tool as {user}: {arguments}"), has_expected());
+        realms.check(format_args!("Kafka's tool as {user}: {arguments}"), has_expected());
 
         if *arguments == DESCRIBE_ALL {
             let count = ottla.stdout.lines().nth(1).map(str::to_owned).context("it printed no count");
-            lab.expect("Ottla's script lists the user's tokens", count, "Total number of tokens : 1");
+            realms.expect("Ottla's script lists the user's tokens", count, "Total number of tokens : 1");
             continue;
         }
 
         let [kafka, ottla] = [kafka, ottla].map(|it| format!("exit code {}: {}", it.code, it.stdout));
-        lab.expect(format_args!("Ottla's script as {user}: {arguments}"), Ok(ottla), &kafka);
+        realms.expect(format_args!("Ottla's script as {user}: {arguments}"), Ok(ottla), &kafka);
     }
     Ok(())
 }
 
 /// Runs the steps. Ids, HMACs and dates in standard output become placeholders.
-fn play(lab: &Lab<'_>, mut tool: impl FnMut(&[&str]) -> Result<Printed>) -> Result<Vec<Printed>> {
+fn play(realms: &Realms<'_>, mut tool: impl FnMut(&[&str]) -> Result<Printed>) -> Result<Vec<Printed>> {
     let row = Regex::new(r"(?m)^(\S+) (\S+==) ")?;
     let date = Regex::new(r"\d{4}-\d\d-\d\dT\d\d:\d\d")?;
     let mut token = Token { id: "{id}".to_owned(), hmac: "{hmac}".to_owned() };
-    let address = lab.address(MAIN);
+    let address = realms.address(MAIN);
     let mut results = Vec::new();
     for (user, arguments, _) in STEPS {
-        lab.await_metadata()?;
+        realms.await_metadata()?;
         let arguments = arguments.replace("{id}", &token.id).replace("{hmac}", &token.hmac);
         let file = match *user {
             "acls" => {
-                lab.administer(&format!("acls {arguments}"))?;
+                realms.administer(&format!("acls {arguments}"))?;
                 continue;
             }
-            "token" => lab.token_login("SCRAM-SHA-256", &token)?,
-            user => lab.password_login(user)?,
+            "token" => realms.token_login("SCRAM-SHA-256", &token)?,
+            user => realms.password_login(user)?,
         };
 
         let connection =
@@ -111,7 +111,7 @@ fn play(lab: &Lab<'_>, mut tool: impl FnMut(&[&str]) -> Result<Printed>) -> Resu
         let mut printed = tool(&connection.into_iter().chain(arguments.split(' ')).collect::<Vec<_>>())?;
         if let Some(created) = row.captures(&printed.stdout).filter(|_| arguments.starts_with("--create")) {
             token = Token { id: created[1].to_owned(), hmac: created[2].to_owned() };
-            lab.remember_hmac(&token.hmac)?;
+            realms.remember_hmac(&token.hmac)?;
         }
 
         printed.stdout = date

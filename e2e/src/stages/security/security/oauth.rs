@@ -16,8 +16,8 @@ use serde_json::{Value, json};
 use super::LIMIT;
 use super::setup::{Secured, USER};
 use crate::harness::clients::probe::Probe;
-use crate::harness::process;
 use crate::harness::tally::Checks;
+use crate::harness::wait;
 
 pub(super) const ISSUER: &str = "https://issuer.invalid";
 pub(super) const AUDIENCE: &str = "kafka";
@@ -180,7 +180,7 @@ pub(super) fn check(secured: &Secured, checks: &mut Checks) -> Result<()> {
     *published.lock().expect("no panic while held") = next.jwk("second");
     let token = next.token("second", json!({}))?;
     // The unknown key ID makes the broker fetch the keys long before its hourly refresh.
-    process::wait_for_slowly("the broker to accept the new key", LIMIT, || {
+    wait::until_slowly("the broker to accept the new key", LIMIT, || {
         Ok(is_accepted(secured, &token)?.then_some(()))
     })?;
     expect("signed with a withdrawn key", &valid, false);

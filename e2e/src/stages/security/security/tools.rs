@@ -1,15 +1,12 @@
 //! Runs the steps of `e2e/security/tools.yaml` with `kafka-acls`, `kafka-configs` and `ottla`.
 
-use std::process::Command;
-
 use anyhow::{Result, anyhow};
 
-use super::LIMIT;
 use super::setup::{Login, MECHANISMS, Secured, USER};
 use crate::harness::broker::listeners::PASSWORD;
 use crate::harness::compat::kafka_tools::Jvm;
 use crate::harness::context::Context;
-use crate::harness::process::{self, Output};
+use crate::harness::ottla::Ottla;
 use crate::harness::steps::Step;
 use crate::harness::tally::Checks;
 
@@ -27,7 +24,7 @@ pub(super) fn run(context: &Context, secured: &Secured, jvm: &mut Jvm, checks: &
             .collect();
         let mut attempt = || {
             if step.tool == "ottla" {
-                let output = ottla(context, &arguments, &step.input)?;
+                let output = Ottla::new(context)?.args(&arguments).input(&step.input).output()?;
                 step.check_streams(output.status.code().unwrap_or(-1), &output.stdout, &output.stderr)
             } else {
                 let (code, printed) = jvm.run(&step.tool, &bootstrap, &arguments, &step.input)?;
@@ -47,11 +44,6 @@ pub(super) fn run(context: &Context, secured: &Secured, jvm: &mut Jvm, checks: &
         checks.check(&step.name, result);
     }
     Ok(())
-}
-
-pub(super) fn ottla(context: &Context, arguments: &[&str], input: &str) -> Result<Output> {
-    let mut command = Command::new(context.cli()?);
-    process::run_with_input("ottla", command.args(arguments), process::input(input)?, LIMIT)
 }
 
 /// The client files and listener addresses that steps can name.

@@ -11,9 +11,9 @@ use super::pod::Pod;
 use super::{CLUSTER, NODES};
 use crate::harness::kubernetes::KeyRotation;
 use crate::harness::lab::{Lab, NAMESPACE, text};
-use crate::harness::mirror::eventually;
 use crate::harness::ottla::login::{INVALID_TOKEN, TOPIC, is_refused};
 use crate::harness::process;
+use crate::harness::wait::{self, eventually};
 
 /// The ClusterRole, and its binding, with which every ServiceAccount reads the keys.
 const DISCOVERY: &str = "system:service-account-issuer-discovery";
@@ -55,7 +55,7 @@ pub(super) fn rotate_under_traffic(lab: &Lab, pod: &Pod) -> Result<()> {
 
     std::thread::scope(|scope| {
         let traffic = scope.spawn(|| {
-            process::wait_every(POLL_INTERVAL, "the end of the rotation", TRAFFIC_LIMIT, || {
+            wait::until_every(POLL_INTERVAL, "the end of the rotation", TRAFFIC_LIMIT, || {
                 let is_last_round = is_finished.load(Ordering::Relaxed);
                 examples.iter_mut().try_for_each(Example::produce)?;
                 Ok(is_last_round.then_some(()))
@@ -102,12 +102,12 @@ fn rotate(lab: &Lab) -> Result<()> {
 fn outlast_tokens(lab: &Lab, pod: &Pod) -> Result<()> {
     for _ in 0..lab.context.by_depth(1, 2, 8) {
         let token = fs::read_to_string(pod.token_file())?;
-        process::wait_every(POLL_INTERVAL, "the kubelet to renew the token", TOKEN_LIMIT, || {
+        wait::until_every(POLL_INTERVAL, "the kubelet to renew the token", TOKEN_LIMIT, || {
             Ok((fs::read_to_string(pod.token_file())? != token).then_some(()))
         })?;
 
         let replaced = pod.login_with(&token)?;
-        process::wait_every(5 * POLL_INTERVAL, "the replaced token to expire", TOKEN_LIMIT, || {
+        wait::until_every(5 * POLL_INTERVAL, "the replaced token to expire", TOKEN_LIMIT, || {
             Ok(is_refused(replaced.ottla(&["topics", "list"], ""), INVALID_TOKEN).ok())
         })?;
     }

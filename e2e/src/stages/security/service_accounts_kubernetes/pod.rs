@@ -2,16 +2,15 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::process::Command;
 
 use anyhow::{Result, ensure};
 
 use super::{AUDIENCE, STORE, new_token};
-use crate::harness::lab::{LIMIT, Lab};
-use crate::harness::mirror::eventually;
+use crate::harness::lab::Lab;
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::login::Login;
 use crate::harness::packaging::image;
-use crate::harness::process;
+use crate::harness::wait::eventually;
 
 const MANIFEST: &str = "e2e/service-accounts/pod.yaml";
 
@@ -71,14 +70,7 @@ impl<'a> Pod<'a> {
 
     /// Runs `ottla` inside the pod.
     pub(super) fn ottla(&self, arguments: &[&str], input: &str) -> Result<()> {
-        let kubernetes = self.store.kubernetes;
-        let mut kubectl = Command::new(kubernetes.kubectl_path());
-        kubectl.env("KUBECONFIG", kubernetes.kubeconfig());
-        kubectl.args(["exec", "--stdin", "--namespace", STORE, "web", "--", "ottla"]).args(arguments);
-
-        process::run_with_input("kubectl", &mut kubectl, process::input(input)?, LIMIT)?
-            .success("ottla")
-            .map(drop)
+        Ottla::in_pod(self.store.kubernetes, STORE, "web").args(arguments).input(input).run().map(drop)
     }
 
     /// Waits until the pod's consumer, which is never restarted, has printed a record.

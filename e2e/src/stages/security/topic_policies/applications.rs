@@ -14,12 +14,12 @@ use super::{EXAMPLE, sources};
 use crate::harness::broker::kafka::Kafka;
 use crate::harness::cluster::exactly_once;
 use crate::harness::context::Context;
-use crate::harness::mirror::eventually;
 use crate::harness::ottla::up::{Up, up};
 use crate::harness::process::{self, Process};
 use crate::harness::servers::postgres::Postgres;
 use crate::harness::servers::web::WebServer;
 use crate::harness::tally::Checks;
+use crate::harness::wait::eventually;
 use crate::harness::yaml;
 
 const LIMIT: Duration = Duration::from_secs(180);
@@ -33,7 +33,7 @@ pub(super) fn run(context: &Context, checks: &mut Checks) -> Result<()> {
     )?;
     let up = start_with_debezium(context, &postgres, &context.scratch("policies")?)?;
 
-    checks.check("Debezium copies a table and its changes", debezium(context, &up, &postgres));
+    checks.check("Debezium copies a table and its changes", debezium(&up, &postgres));
     for protocol in ["classic", "streams"] {
         let output = process::run("Streams", &mut streams(context, &up, "store", protocol)?, LIMIT)?;
         let name = format!("Kafka Streams joins, counts and purges with the {protocol} protocol");
@@ -43,7 +43,7 @@ pub(super) fn run(context: &Context, checks: &mut Checks) -> Result<()> {
         checks.check(name, refused_streams(context, &up, protocol));
     }
 
-    let status = up.ottla(context, &["status"], "")?.stdout;
+    let status = up.ottla(&["status"], "")?.stdout;
     checks.that("no topic violates a policy", status.contains(" 0 violations"), &status);
     up.stop(Signal::TERM)
 }
@@ -90,11 +90,10 @@ fn start_with_debezium(context: &Context, postgres: &Postgres, dir: &Path) -> Re
     Up::spawn(context, &mut command)
 }
 
-fn debezium(context: &Context, up: &Up, postgres: &Postgres) -> Result<()> {
+fn debezium(up: &Up, postgres: &Postgres) -> Result<()> {
     let wait_for = |topic: &str, text: &str| {
         eventually(&format!("{text:?} in {topic}"), || {
-            let records =
-                up.ottla(context, &["consume", topic, "--from-beginning", "--exit-at-end"], "")?.stdout;
+            let records = up.ottla(&["consume", topic, "--from-beginning", "--exit-at-end"], "")?.stdout;
             ensure!(records.contains(text), "the topic has {} other records", records.lines().count());
             Ok(())
         })

@@ -1,7 +1,6 @@
 //! What the scenarios share: a directory for manifests and data, a bucket, and `ottla`.
 
 use std::path::PathBuf;
-use std::process::Command;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -11,15 +10,17 @@ use crate::harness::clients::http;
 use crate::harness::cluster::now_ms;
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::{Clients, Record};
-use crate::harness::mirror::{LIMIT, eventually};
+use crate::harness::ottla::Ottla;
 use crate::harness::ottla::up::Up;
-use crate::harness::process::{self, Output};
+use crate::harness::process::Output;
 use crate::harness::servers::s3::{ACCESS_KEY, BUCKET, SECRET_KEY};
+use crate::harness::wait::eventually;
 
 /// The bucket of a scenario on [`Store::Directory`], relative to where commands run.
 const DIRECTORY: &str = "bucket";
 
-pub(super) struct Lab<'a> {
+/// Where a scenario runs its clusters: a directory and a bucket.
+pub(super) struct BackupSite<'a> {
     pub(super) context: &'a Context,
     pub(super) clients: &'a mut Clients,
     pub(super) store: Store<'a>,
@@ -28,7 +29,7 @@ pub(super) struct Lab<'a> {
     pub(super) bucket: Bucket,
     /// The words for `BUCKET` in a command.
     bucket_words: String,
-    /// The spec of [`Lab::write_manifest`].
+    /// The spec of [`BackupSite::write_manifest`].
     pub(super) spec: Value,
 }
 
@@ -44,7 +45,7 @@ pub(super) fn admin(up: &Up) -> Result<String> {
         .map_or(format!("-b {}", up.text("/bootstrap")?), |file| format!("--command-config {file}")))
 }
 
-impl<'a> Lab<'a> {
+impl<'a> BackupSite<'a> {
     pub(super) fn new(
         context: &'a Context,
         clients: &'a mut Clients,
@@ -106,22 +107,23 @@ impl<'a> Lab<'a> {
     }
 
     pub(super) fn up(&self, words: &str) -> Result<(Up, String)> {
-        let up = Up::spawn(self.context, &mut self.command(&format!("up --free-ports {words}"))?)?;
+        let up =
+            Up::spawn(self.context, &mut self.command(&format!("up --free-ports {words}"))?.into_command())?;
         up.text("/bootstrap").map(|bootstrap| (up, bootstrap))
     }
 
-    pub(super) fn command(&self, words: &str) -> Result<Command> {
-        let mut command = Command::new(self.context.cli()?);
-        command.args(words.replace("BUCKET", &self.bucket_words).split(' ')).current_dir(&self.dir);
-        command
-            .envs([("AWS_ACCESS_KEY_ID", ACCESS_KEY), ("AWS_SECRET_ACCESS_KEY", SECRET_KEY)])
-            .env_remove("AWS_SESSION_TOKEN");
-        Ok(command)
+    pub(super) fn command(&self, words: &str) -> Result<Ottla> {
+        Ok(Ottla::new(self.context)?
+            .words(&words.replace("BUCKET", &self.bucket_words))
+            .current_dir(&self.dir)
+            .env("AWS_ACCESS_KEY_ID", ACCESS_KEY)
+            .env("AWS_SECRET_ACCESS_KEY", SECRET_KEY)
+            .env_remove("AWS_SESSION_TOKEN"))
     }
 
     /// Its standard input has one line.
     fn run(&self, words: &str) -> Result<Output> {
-        process::run_with_input(words, &mut self.command(words)?, process::input("a-line-of-input\n")?, LIMIT)
+        self.command(words)?.input("a-line-of-input\n").output()
     }
 
     pub(super) fn ottla(&self, words: &str) -> Result<String> {

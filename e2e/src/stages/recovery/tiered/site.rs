@@ -1,7 +1,6 @@
 //! What the scenarios share: brokers on a prefix of the store, one topic, and `ottla`.
 
-use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
@@ -11,7 +10,9 @@ use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::clients::http;
 use crate::harness::context::Context;
 use crate::harness::mirror::clients::Clients;
-use crate::harness::process::{self, Output};
+use crate::harness::ottla::Ottla;
+use crate::harness::process::Output;
+use crate::harness::wait::{self, Pace};
 
 pub(super) const TOPIC: &str = "orders";
 /// Longer than the minute after which a broker checks its bucket again.
@@ -25,24 +26,17 @@ const SETTINGS: &[(&str, &str)] = &[
     ("transaction.state.log.num.partitions", "1"),
 ];
 
-pub(super) struct Lab<'a> {
+/// Where a scenario runs its brokers: one prefix of the store.
+pub(super) struct TieredSite<'a> {
     pub(super) context: &'a Context,
     pub(super) clients: &'a mut Clients,
     pub(super) store: &'a mut Store,
     pub(super) prefix: String,
 }
 
-/// Repeats `check` until it succeeds, and fails with its last error.
-pub(super) fn eventually<T>(what: &str, mut check: impl FnMut() -> Result<T>) -> Result<T> {
-    let start = Instant::now();
-    loop {
-        match check() {
-            Err(_) if start.elapsed() < LIMIT => {
-                std::thread::sleep(Duration::from_millis(100).max(start.elapsed() / 20))
-            }
-            outcome => return outcome.with_context(|| format!("waiting for {what}")),
-        }
-    }
+/// Repeats `check` until it succeeds. After [`LIMIT`], fails with its last error.
+pub(super) fn eventually<T>(what: &str, check: impl FnMut() -> Result<T>) -> Result<T> {
+    wait::eventually_at(Pace::BackingOff, what, LIMIT, check)
 }
 
 /// The first item of `-o json`.
@@ -57,7 +51,7 @@ pub(super) fn metric(broker: &Broker, series: &str) -> Result<u64> {
     Ok(value.with_context(|| format!("there is no series {series}"))?.parse()?)
 }
 
-impl Lab<'_> {
+impl TieredSite<'_> {
     pub(super) fn configure(&self, volume: &Volume, overrides: &[(&str, &str)]) -> Result<()> {
         let mut own = self.store.properties(&self.prefix)?;
         own.push(("ottla.http.listener", volume.http_address().to_string()));
@@ -97,17 +91,13 @@ impl Lab<'_> {
     }
 
     /// `ottla` with these words, beside the node's `server.properties`.
-    pub(super) fn command(&self, volume: &Volume, words: &str) -> Result<Command> {
-        let mut command = Command::new(self.context.cli()?);
-        command
-            .args(words.split(' '))
-            .env("OTTLA_BOOTSTRAP", volume.address().to_string())
-            .current_dir(volume.file(""));
-        Ok(command)
+    pub(super) fn command(&self, volume: &Volume, words: &str) -> Result<Ottla> {
+        let ottla = Ottla::new(self.context)?.words(words).current_dir(volume.file(""));
+        Ok(ottla.bootstrap_variable(&volume.address().to_string()).limit(LIMIT))
     }
 
     pub(super) fn run(&self, volume: &Volume, words: &str) -> Result<Output> {
-        process::run(words, &mut self.command(volume, words)?, LIMIT)
+        self.command(volume, words)?.output()
     }
 
     pub(super) fn ottla(&self, broker: &Broker, words: &str) -> Result<Output> {

@@ -1,7 +1,6 @@
 //! The operator, its API server and the external Kafka, with the steps that scenarios are written in.
 
 use std::cell::Cell;
-use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -12,7 +11,8 @@ use serde_json::{Value, json};
 use super::kafka::{ExternalKafka, Version};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::operator_fixture::{Fixture, NAMESPACE, Setup};
-use crate::harness::{process, yaml};
+use crate::harness::ottla::Ottla;
+use crate::harness::{wait, yaml};
 
 pub(super) const LIMIT: Duration = Duration::from_secs(120);
 /// The name of the `KafkaExternalCluster`, and of its Secret.
@@ -28,29 +28,30 @@ const TOPIC_ACLS: &str =
     "--allow ottla --topic * --operation describe,describeconfigs,create,alter,alterconfigs,delete";
 const GROUP_ACLS: &str = "--allow ottla --group * --operation describe,describeconfigs,alterconfigs";
 
-pub(super) struct Lab<'a> {
+/// An Apache Kafka, and an operator that manages it as a `KafkaExternalCluster`.
+pub(super) struct ExternalCluster<'a> {
     pub(super) context: &'a Context,
     pub(super) fixture: Fixture,
     pub(super) kafka: ExternalKafka,
     trigger_count: Cell<u32>,
 }
 
-impl<'a> Lab<'a> {
+impl<'a> ExternalCluster<'a> {
     pub(super) fn start(context: &'a Context, version: Version) -> Result<Self> {
         let kafka = ExternalKafka::launch(context, version)?;
         let fixture = Fixture::with(context, &Setup { is_cluster_wide: true, ..Setup::default() })?;
         kafka.wait_until_ready()?;
-        let lab = Self { context, fixture, kafka, trigger_count: Cell::new(0) };
+        let external = Self { context, fixture, kafka, trigger_count: Cell::new(0) };
 
-        lab.set_password(LOGIN, PASSWORD)?;
+        external.set_password(LOGIN, PASSWORD)?;
         for acls in [CLUSTER_ACLS, TOPIC_ACLS, GROUP_ACLS] {
-            lab.admin(&format!("acls add {acls}"))?;
+            external.admin(&format!("acls add {acls}"))?;
         }
 
         // The password ends as `echo` would write it.
-        let values = json!({"ca.crt": lab.kafka.ca.certificate, "password": format!("{PASSWORD}\n")});
-        lab.apply_credentials(LEGACY, &values)?;
-        Ok(lab)
+        let values = json!({"ca.crt": external.kafka.ca.certificate, "password": format!("{PASSWORD}\n")});
+        external.apply_credentials(LEGACY, &values)?;
+        Ok(external)
     }
 
     /// Applies a Secret that an external cluster may use.
@@ -119,16 +120,15 @@ impl<'a> Lab<'a> {
 
     /// Runs kubectl in the cluster's namespace, unless the command names another.
     pub(super) fn kubectl(&self, command: &str) -> Result<String> {
-        let words = shlex::split(&format!("-n {NAMESPACE} {command}")).context("unbalanced quotes")?;
-        let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        Ok(self.fixture.kubernetes().kubectl(&words)?.success(command)?.stdout)
+        let words = shlex::split(command).context("unbalanced quotes")?;
+        self.fixture.kubectl(&Vec::from_iter(words.iter().map(String::as_str)))
     }
 
     /// Waits until the current spec's condition `Ready` has this reason, and `text` in its message. Returns the status.
     pub(super) fn expect(&self, resource: &str, reason: &str, text: &str) -> Result<Value> {
         let mut status = Value::Null;
         let waited =
-            process::wait_for_slowly(&format!("{resource} to report {reason} with '{text}'"), LIMIT, || {
+            wait::until_slowly(&format!("{resource} to report {reason} with '{text}'"), LIMIT, || {
                 let mut object: Value =
                     serde_json::from_str(&self.kubectl(&format!("get {resource} -o json"))?)?;
                 status = object["status"].take();
@@ -148,7 +148,7 @@ impl<'a> Lab<'a> {
 
     /// Waits for an event about a resource.
     pub(super) fn expect_event(&self, name: &str, text: &str) -> Result<()> {
-        process::wait_for_slowly(&format!("an event of {name} with '{text}'"), LIMIT, || {
+        wait::until_slowly(&format!("an event of {name} with '{text}'"), LIMIT, || {
             let events = self.kubectl(&format!("get events --field-selector involvedObject.name={name}"))?;
             Ok(events.contains(text).then_some(()))
         })
@@ -163,11 +163,8 @@ impl<'a> Lab<'a> {
 
     /// Runs `ottla` with this standard input.
     pub(super) fn ottla(&self, command: &str, input: &str) -> Result<String> {
-        let mut ottla = Command::new(self.context.cli()?);
-        ottla.args(shlex::split(command).context("unbalanced quotes")?);
-        Ok(process::run_with_input("ottla", &mut ottla, process::input(input)?, LIMIT)?
-            .success(command)?
-            .stdout)
+        let arguments = shlex::split(command).context("unbalanced quotes")?;
+        Ok(Ottla::new(self.context)?.args(arguments).input(input).run()?.stdout)
     }
 
     /// Runs `ottla` as the Kafka's administrator.
@@ -181,14 +178,14 @@ impl<'a> Lab<'a> {
 
     /// Waits until the output of the administrator's command has `text`.
     pub(super) fn kafka_has(&self, command: &str, text: &str) -> Result<()> {
-        process::wait_for_slowly(&format!("'{text}' in {command}"), LIMIT, || {
+        wait::until_slowly(&format!("'{text}' in {command}"), LIMIT, || {
             Ok(self.admin(command)?.contains(text).then_some(()))
         })
     }
 
     /// Waits until it no longer has.
     pub(super) fn kafka_lacks(&self, command: &str, text: &str) -> Result<()> {
-        process::wait_for_slowly(&format!("no '{text}' in {command}"), LIMIT, || {
+        wait::until_slowly(&format!("no '{text}' in {command}"), LIMIT, || {
             Ok((!self.admin(command)?.contains(text)).then_some(()))
         })
     }

@@ -15,6 +15,7 @@ use crate::harness::broker::listeners::{AUTHORIZER, Listeners};
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::clients::probe::Acl;
 use crate::harness::context::Context;
+use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Output};
 use crate::harness::servers::kdc::{self, Kdc};
 use crate::harness::tally::{Checks, Tally};
@@ -34,7 +35,8 @@ pub(super) const MAPPED: &str = "MAPPED";
 
 const TOKEN_KEY: &str = "the-key-of-all-tokens";
 
-pub(super) struct Lab<'a> {
+/// The KDCs of two realms, and a broker in the first.
+pub(super) struct Realms<'a> {
     pub(super) context: &'a Context,
     pub(super) broker: Broker,
     pub(super) kdc: Kdc,
@@ -49,7 +51,7 @@ pub(super) struct Lab<'a> {
     secrets: RefCell<Vec<Vec<u8>>>,
 }
 
-impl<'a> Lab<'a> {
+impl<'a> Realms<'a> {
     pub(super) fn start(context: &'a Context, kind: Kind) -> Result<Self> {
         let start = |realm| Kdc::start(context, realm, Ipv4Addr::LOCALHOST.into());
         let kdc = start(REALM)?;
@@ -101,10 +103,20 @@ impl<'a> Lab<'a> {
         broker.create_topic(TOPIC, 1, &[])?;
         let checks = RefCell::default();
         let secrets = RefCell::new(vec![TOKEN_KEY.into()]);
-        let lab =
-            Lab { context, broker, kdc, other_kdc, java, keytab, lenient_config, listeners, checks, secrets };
-        lab.remember_keys()?;
-        Ok(lab)
+        let realms = Realms {
+            context,
+            broker,
+            kdc,
+            other_kdc,
+            java,
+            keytab,
+            lenient_config,
+            listeners,
+            checks,
+            secrets,
+        };
+        realms.remember_keys()?;
+        Ok(realms)
     }
 
     pub(super) fn check(&self, name: impl Display, result: Result<()>) {
@@ -149,16 +161,15 @@ impl<'a> Lab<'a> {
         Ok(file)
     }
 
-    /// [`Lab::client_file`] with the current keys of a principal.
+    /// [`Realms::client_file`] with the current keys of a principal.
     pub(super) fn keytab_login(&self, principal: &str) -> Result<PathBuf> {
         self.client_file("GSSAPI", &kdc::jaas_entry(&self.kdc.keytab(&[principal])?, principal))
     }
 
     /// Runs `ottla` with the words of `arguments` and a client's file, and returns its standard output.
     pub(super) fn ottla(&self, file: &Path, arguments: &str) -> Result<String> {
-        let mut command = self.kdc.command(self.context.cli()?);
-        command.args(arguments.split(' ')).arg("--command-config").arg(file);
-        trimmed("ottla", process::run("ottla", &mut command, LIMIT)?)
+        let ottla = Ottla::from_command(self.kdc.command(self.context.cli()?));
+        trimmed("ottla", ottla.words(arguments).command_config(file).limit(LIMIT).output()?)
     }
 
     /// Runs `ottla` as a super user on the PLAINTEXT listener.

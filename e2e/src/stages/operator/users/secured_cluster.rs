@@ -1,10 +1,9 @@
 //! The operator fixture with a secured broker, and the scenarios' helpers.
 //!
-//! Without a kubelet, [`Lab::mount`] copies the listeners' files and the refused certificates to the broker.
+//! Without a kubelet, [`SecuredCluster::mount`] copies the listeners' files and the refused certificates to the broker.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -20,7 +19,9 @@ use crate::harness::broker::certificates::Certificates;
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::kubernetes::operator_fixture::{CLUSTER, Fixture, NAMESPACE, Setup, condition};
-use crate::harness::process::{self, Output};
+use crate::harness::ottla::Ottla;
+use crate::harness::process::Output;
+use crate::harness::wait;
 
 pub(super) const LIMIT: Duration = Duration::from_secs(180);
 pub(super) const SCRAM: &str = "authentication: {type: scram-sha-512}";
@@ -34,7 +35,8 @@ const MUTUAL_TRUSTSTORE: &str = "mutual-clients.crt";
 /// The decoded values of a Secret.
 pub(super) type Data = BTreeMap<String, String>;
 
-pub(super) struct Lab<'a> {
+/// The operator's cluster with a SCRAM listener, a mutual TLS listener and authorization.
+pub(super) struct SecuredCluster<'a> {
     context: &'a Context,
     pub(super) fixture: Fixture,
     /// The broker's files.
@@ -74,7 +76,7 @@ fn split(id: &str) -> (&str, &str) {
     id.split_once('/').unwrap_or((NAMESPACE, id))
 }
 
-impl<'a> Lab<'a> {
+impl<'a> SecuredCluster<'a> {
     /// A ready cluster with the topics `shop.orders` and `billing`.
     pub(super) fn new(context: &'a Context) -> Result<Self> {
         let dir = context.scratch("users")?;
@@ -110,13 +112,19 @@ impl<'a> Lab<'a> {
 
         let listeners = vec![("SCRAM", "SASL_SSL", scram.number()), ("MUTUAL", "SSL", mutual.number())];
         let fixture = Fixture::with(context, &Setup { listeners, settings, is_cluster_wide: true })?;
-        let lab = Lab { context, fixture, dir, scram, mutual, seen: BTreeSet::new() };
-        lab.create_cluster()?;
-        lab.apply(
+        let secured = SecuredCluster { context, fixture, dir, scram, mutual, seen: BTreeSet::new() };
+        secured.create_cluster()?;
+        secured.apply(
             &["shop.orders", "billing"].map(|name| resource("KafkaTopic", name, "partitions: 1")).concat(),
         )?;
-        lab.kubectl(&["wait", "kafkatopic", "--all", "--for=condition=Ready", "--timeout=120s"])?;
-        Ok(lab)
+        secured.fixture.kubectl(&[
+            "wait",
+            "kafkatopic",
+            "--all",
+            "--for=condition=Ready",
+            "--timeout=120s",
+        ])?;
+        Ok(secured)
     }
 
     pub(super) fn create_cluster(&self) -> Result<()> {
@@ -161,12 +169,6 @@ impl<'a> Lab<'a> {
         self.fixture.kubernetes().apply(manifest)
     }
 
-    /// kubectl in the cluster's namespace, unless the arguments name another.
-    pub(super) fn kubectl(&self, arguments: &[&str]) -> Result<String> {
-        let all = [&["-n", NAMESPACE], arguments].concat();
-        Ok(self.fixture.kubernetes().kubectl(&all)?.success(&arguments.join(" "))?.stdout)
-    }
-
     pub(super) fn find(&self, kind: &str, id: &str) -> Result<Option<Value>> {
         let (namespace, name) = split(id);
         self.fixture.kubernetes().get(&["-n", namespace, kind, name])
@@ -174,7 +176,7 @@ impl<'a> Lab<'a> {
 
     pub(super) fn delete(&self, id: &str) -> Result<()> {
         let (namespace, name) = split(id);
-        self.kubectl(&["-n", namespace, "delete", "kafkauser", name, "--timeout=120s"]).map(drop)
+        self.fixture.kubectl(&["-n", namespace, "delete", "kafkauser", name, "--timeout=120s"]).map(drop)
     }
 
     /// Waits until a user has this reason for its current generation, and returns the message.
@@ -185,7 +187,7 @@ impl<'a> Lab<'a> {
     /// The same for any kind.
     pub(super) fn wait_for(&self, kind: &str, id: &str, reason: &str) -> Result<String> {
         let mut object = Value::Null;
-        let found = process::wait_for_slowly(&format!("{id} to report {reason}"), LIMIT, || {
+        let found = wait::until_slowly(&format!("{id} to report {reason}"), LIMIT, || {
             object = self.find(kind, id)?.unwrap_or_default();
             let found =
                 ["Ready", "Stalled", "Reconciling"].into_iter().find_map(|state| condition(&object, state));
@@ -197,9 +199,17 @@ impl<'a> Lab<'a> {
     pub(super) fn wait_event(&self, id: &str, reason: &str) -> Result<()> {
         let (namespace, name) = split(id);
         let about = format!("involvedObject.name={name},reason={reason}");
-        process::wait_for_slowly(&format!("an event {reason} of {id}"), LIMIT, || {
-            let events =
-                self.kubectl(&["-n", namespace, "get", "events", "--field-selector", &about, "-o", "name"])?;
+        wait::until_slowly(&format!("an event {reason} of {id}"), LIMIT, || {
+            let events = self.fixture.kubectl(&[
+                "-n",
+                namespace,
+                "get",
+                "events",
+                "--field-selector",
+                &about,
+                "-o",
+                "name",
+            ])?;
             Ok((!events.trim().is_empty()).then_some(()))
         })
     }
@@ -220,7 +230,7 @@ impl<'a> Lab<'a> {
         secret["data"].as_object().into_iter().flatten().map(decode).collect()
     }
 
-    /// A user's Secret. Its password or key is added to [`Lab::seen`].
+    /// A user's Secret. Its password or key is added to [`SecuredCluster::seen`].
     pub(super) fn secret(&mut self, id: &str) -> Result<Data> {
         let data = self.read_secret(id)?;
         self.seen.extend(data.get("password").cloned());
@@ -230,7 +240,7 @@ impl<'a> Lab<'a> {
 
     /// Waits until a user's Secret has another `client.properties` than `old`.
     pub(super) fn renewed(&mut self, id: &str, old: &Data) -> Result<Data> {
-        process::wait_for_slowly(&format!("new credentials of {id}"), LIMIT, || {
+        wait::until_slowly(&format!("new credentials of {id}"), LIMIT, || {
             let is_new = |new: &Data| new.get("client.properties") != old.get("client.properties");
             Ok(self.secret(id).ok().filter(is_new))
         })
@@ -241,17 +251,13 @@ impl<'a> Lab<'a> {
         let file = self.dir.join("client.properties");
         std::fs::write(&file, secret.get("client.properties").context("no client.properties")?)?;
         let (_, port) = secret["bootstrap.servers"].rsplit_once(':').context("no port")?;
-        let mut command = Command::new(self.context.cli()?);
-        command.args([
-            "produce",
-            topic,
-            "--request-timeout",
-            "3s",
-            "-b",
-            &format!("127.0.0.1:{port}"),
-            "--command-config",
-        ]);
-        process::run_with_input("ottla produce", command.arg(file), process::input("record\n")?, LIMIT)
+        Ottla::new(self.context)?
+            .args(["produce", topic, "--request-timeout", "3s"])
+            .bootstrap_server(&format!("127.0.0.1:{port}"))
+            .command_config(file)
+            .input("record\n")
+            .limit(LIMIT)
+            .output()
     }
 
     /// Waits until a Secret can produce to a topic.
@@ -268,7 +274,7 @@ impl<'a> Lab<'a> {
 
     fn produces(&self, secret: &Data, topic: &str, is_expected: impl Fn(&Output) -> bool) -> Result<()> {
         let mut last = String::new();
-        let waited = process::wait_for_slowly(&format!("the outcome of producing to {topic}"), LIMIT, || {
+        let waited = wait::until_slowly(&format!("the outcome of producing to {topic}"), LIMIT, || {
             let output = self.produce(secret, topic)?;
             last = format!("{}: {}", output.status, output.text());
             ensure!(output.status.code() != Some(2), "the command line is invalid");
@@ -294,7 +300,7 @@ impl<'a> Lab<'a> {
     /// Waits until Kafka has the expected numbers of credentials, ACLs and quotas for a principal.
     pub(super) fn has(&self, name: &str, expected: [usize; 3]) -> Result<()> {
         let mut found = [0; 3];
-        let waited = process::wait_for_slowly(&format!("{name} to have {expected:?}"), LIMIT, || {
+        let waited = wait::until_slowly(&format!("{name} to have {expected:?}"), LIMIT, || {
             let name = name.to_owned();
             found = self.kafka(|client| async move {
                 let filter = AclFilter { principal: Some(format!("User:{name}")), ..AclFilter::default() };
@@ -316,7 +322,7 @@ impl<'a> Lab<'a> {
     /// Sets the cluster's `userNamespaces`, which are given as JSON.
     pub(super) fn grant(&self, grants: &str) -> Result<()> {
         let patch = format!(r#"{{"spec": {{"userNamespaces": {grants}}}}}"#);
-        self.kubectl(&["patch", "kafkacluster", CLUSTER, "--type=merge", "-p", &patch]).map(drop)
+        self.fixture.kubectl(&["patch", "kafkacluster", CLUSTER, "--type=merge", "-p", &patch]).map(drop)
     }
 
     /// Fails unless the API server rejects a manifest with an error that contains `words`.
