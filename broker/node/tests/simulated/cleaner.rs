@@ -80,7 +80,7 @@ fn compacted_topics_keep_the_newest_record_of_each_key() {
         world.sleep(Duration::from_secs(20)).await;
         // The active segment is never cleaned.
         let expected =
-            [(0, "once"), (17, "again"), (18, "again")].map(|(partition, key)| (partition, key.to_owned()));
+            [(0, "once"), (17, "again"), (18, "again")].map(|(offset, key)| (offset, key.to_owned()));
         assert_eq!(read_all(&client).await, expected);
 
         let partition = TopicPartition::new(TOPIC, PartitionIndex(0));

@@ -160,7 +160,7 @@ impl Queue {
             let mut records = self.records.lock();
             let record = records.entry((index, *offset)).or_default();
             assert!(
-                !is_current || record.accepted_at.is_none_or(|partition| partition >= sent),
+                !is_current || record.accepted_at.is_none_or(|accepted_at| accepted_at >= sent),
                 "redelivered: {partition}@{offset} was accepted at {:?}",
                 record.accepted_at
             );

@@ -33,9 +33,9 @@ struct Plan {
 pub async fn preview(call: &Call<'_>) -> Result<Value> {
     let (offset, time) = match (call.text("before"), call.number::<i64>("at")?) {
         ("end", _) => (None, None),
-        ("offset", Some(partition @ 0..)) => (Some(Offset(partition)), None),
-        ("time", Some(partition @ 0..)) if partition <= call.client.env().wall_clock().0 => {
-            (None, Some(TimestampMs(partition)))
+        ("offset", Some(offset @ 0..)) => (Some(Offset(offset)), None),
+        ("time", Some(time_ms @ 0..)) if time_ms <= call.client.env().wall_clock().0 => {
+            (None, Some(TimestampMs(time_ms)))
         }
         _ => {
             return Err(

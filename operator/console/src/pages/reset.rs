@@ -29,15 +29,15 @@ struct Plan {
 }
 
 pub async fn preview(call: &Call<'_>) -> Result<Value> {
-    let partition = || {
+    let number = || {
         call.number::<i64>("at")?.ok_or_else(|| Kind::Invalid.error("Enter where to reset the offsets to."))
     };
     let to = match call.text("to") {
         "earliest" => ResetTo::Earliest,
         "latest" => ResetTo::Latest,
-        "offset" => ResetTo::Offset(partition()?),
-        "time" => ResetTo::Time(TimestampMs(partition()?.max(0))),
-        "shift" => ResetTo::ShiftBy(partition()?),
+        "offset" => ResetTo::Offset(number()?),
+        "time" => ResetTo::Time(TimestampMs(number()?.max(0))),
+        "shift" => ResetTo::ShiftBy(number()?),
         _ => return Err(Kind::Invalid.error("Reset to earliest, latest, offset, time or shift.")),
     };
 
