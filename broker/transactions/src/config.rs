@@ -5,7 +5,7 @@ use std::time::Duration;
 /// The settings of every transaction coordinator of a broker, with Kafka's defaults.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransactionConfig {
-    /// `transaction.max.timeout.ms`: producers that ask for a longer timeout are rejected.
+    /// `transaction.max.timeout.ms`: producers that request a longer timeout are rejected.
     pub timeout_max_ms: i32,
     /// `transaction.abort.timed.out.transaction.cleanup.interval.ms`.
     pub timeout_check_interval: Duration,

@@ -1,4 +1,5 @@
-//! Copies the ACLs of the link's topics and groups if it is asked to, and reports the ACLs and users that the target lacks.
+//! Copies the ACLs of the link's topics and groups if `acls.sync` is set, and reports the ACLs and
+//! users that the target lacks.
 
 mod copy;
 
@@ -23,7 +24,7 @@ use crate::route::{Route, Routes};
 
 const SYNC_INTERVAL: Duration = Duration::from_secs(5);
 const COMPARE_INTERVAL: Duration = Duration::from_secs(20);
-/// Brokers log every denial.
+/// The interval after a denied request. It is long because brokers log every denial.
 const DENIED_INTERVAL: Duration = Duration::from_secs(600);
 /// The start of the names of the users that the operator creates for links.
 const LINK_USERS: &str = "ottla-mirror";
@@ -32,7 +33,8 @@ const COMPARING: &str = "compare users and ACLs";
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let link = session.link;
     let syncs = link.config.settings.acls.sync && link.config.settings.state != LinkState::Paused;
-    // `None` until a round has ended: the report is not current before that.
+    // This is `None` until a round has ended, because the report must not count as current before
+    // that.
     let mut warnings: Option<Vec<Problem>> = None;
     loop {
         let routes = session.routes().await;
@@ -74,12 +76,12 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
 /// Waits until the link copies other topics than those of `routes`.
 async fn topics_change<E: Env>(session: &Session<'_, E>, routes: &Routes) {
     let differ = |now: &Option<Routes>| now.as_ref().is_some_and(|now| !now.keys().eq(routes.keys()));
-    // The session has the sender.
+    // The wait cannot fail, because the session holds the sender.
     let _ = session.routes.subscribe().wait_for(differ).await;
 }
 
 fn sync_failed((side, error): (Side, ClientError)) -> Problem {
-    // The error of an ACL with a subnet names its own remedy.
+    // The error message for an ACL with a subnet already contains its remedy.
     if side == Side::Target && error.code() == Some(ErrorCode::UnsupportedVersion) {
         return for_link(Reason::AclSyncFailed, format!("failed to copy the ACLs on the target: {error}"));
     }
@@ -94,7 +96,7 @@ pub(crate) async fn sync_once<E: Env>(session: &Session<'_, E>, routes: &Routes)
     round(session, routes, /* syncs */ true).await.map(drop).map_err(sync_failed)
 }
 
-/// All ACLs; `None` on a cluster without an authorizer.
+/// All ACLs of a cluster; `None` if it has no authorizer.
 async fn acls_of<E: Env>(client: &Client<E>) -> Result<Option<BTreeSet<Acl>>, ClientError> {
     match client.describe_acls(&AclFilter::default()).await {
         Err(error) if error.code() == Some(ErrorCode::SecurityDisabled) => Ok(None),
@@ -109,7 +111,8 @@ async fn users_of<E: Env>(client: &Client<E>) -> Result<BTreeSet<String>, Client
     }
 }
 
-/// The target's counterparts of an ACL, as far as it concerns the link's topics and groups. `present` are the target's.
+/// The ACLs that the target needs in place of `acl`, as far as that concerns the link's topics and
+/// groups. `present` are the ACLs that the target has.
 fn counterparts<E: Env>(link: &Link<E>, routes: &Routes, present: &BTreeSet<Acl>, mut acl: Acl) -> Vec<Acl> {
     let name = acl.resource_name.clone();
     let prefix = (acl.pattern_type == PatternType::Prefixed)
@@ -118,7 +121,8 @@ fn counterparts<E: Env>(link: &Link<E>, routes: &Routes, present: &BTreeSet<Acl>
     let is_covered = prefix.is_some() && present.contains(&acl);
 
     if link.mm2.is_some() && acl.resource_type == ResourceType::Topic {
-        // As MirrorMaker 2 does: these copies are writable, and only the link should write to them.
+        // These copies are writable, and only the link should write to them, so write permissions
+        // are not copied. MirrorMaker 2 does the same.
         match (acl.permission, acl.operation) {
             (Permission::Allow, Operation::Write) => return Vec::new(),
             (Permission::Allow, Operation::All) => acl.operation = Operation::Read,
@@ -129,7 +133,8 @@ fn counterparts<E: Env>(link: &Link<E>, routes: &Routes, present: &BTreeSet<Acl>
     let has_all_groups = link.config.settings.groups.include.iter().any(|pattern| pattern == ".*");
     let mut acls = match (acl.resource_type, prefix) {
         _ if acl.principal.contains(LINK_USERS) => Vec::new(),
-        // A pattern would also cover topics of the target that are not the link's.
+        // Each copy gets a literal ACL, because a pattern would also cover topics of the target
+        // that are not the link's.
         (ResourceType::Topic, _) => {
             let matches = |route: &&Arc<Route>| {
                 prefix.map_or(route.source == name, |prefix| route.source.starts_with(prefix))
@@ -172,7 +177,8 @@ fn for_producers<'a, E: Env>(link: &Link<E>, routes: &Routes, source: &'a BTreeS
     source.iter().filter(is_of_producer).collect()
 }
 
-/// Whether `acls` have this one, or for a single topic the same with a prefix or the wildcard.
+/// Whether `acls` contain `acl`. An ACL for a single topic also counts as contained if the same one
+/// exists for a matching prefix or the wildcard.
 fn has_effect(acls: &BTreeSet<Acl>, acl: &Acl) -> bool {
     let has = |pattern_type, name: &str| {
         acls.contains(&Acl { pattern_type, resource_name: name.to_owned(), ..acl.clone() })

@@ -9,17 +9,18 @@ use crate::lag::stable_offsets;
 use crate::link::Session;
 use crate::store::{Pair, Store};
 
-/// The state record that says that the link has run.
+/// The key of the state record that shows that the link has run before.
 const INITIALIZED: &str = "initialized";
 
-/// The ends of one topic.
+/// The log ends that one source topic had when the link first ran.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Beginning {
     source_topic_id: String,
-    /// By partition; -1 if it was unavailable, and begins wherever it ends when it is started.
+    /// The end of each partition; -1 for one that was unavailable, whose copy begins wherever it
+    /// ends when it is started.
     offsets: Vec<i64>,
-    /// Whether a copy has begun there. A later copy of the topic gets all records.
+    /// Whether a copy has begun at these offsets. A later copy of the topic gets all records.
     is_used: bool,
 }
 
@@ -43,14 +44,16 @@ impl Beginning {
             .map_or(0, |it| it.offsets.len() as i32)
     }
 
-    /// The record to store once a copy of the topic exists, unless it is stored.
+    /// The record that marks the offsets as used, to be stored once a copy exists; `None` if there
+    /// is nothing to mark.
     pub(crate) fn used<E: Env>(store: &Store<E>, topic: &str, id: Uuid) -> Option<Pair> {
         let unused = Self::for_topic(store, topic, id).filter(|it| !it.is_used)?;
         Some(store.record(key(topic), &Self { is_used: true, ..unused }))
     }
 }
 
-/// At the link's first run, stores the ends of `topics`.
+/// At the link's first run, stores the ends of `topics`. Later runs store nothing, so a topic that
+/// appears later is copied from its start.
 pub(crate) async fn initialize<E: Env>(
     session: &Session<'_, E>,
     topics: &[&Topic],

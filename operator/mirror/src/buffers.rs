@@ -14,7 +14,7 @@ const THREAD_COUNT_MAX: u64 = 16;
 /// The sizes of a worker's buffers. The default is that of a worker without a memory limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Buffers {
-    /// What is buffered while both clusters are near.
+    /// The bytes that are buffered while both clusters are near.
     near_bytes: usize,
     /// The size of the responses from all brokers with a backlog; 0 while both clusters are near.
     pub(crate) backlog_bytes: usize,
@@ -47,13 +47,14 @@ impl Buffers {
         Self { backlog_bytes: needed_bytes.min(self.backlog_bytes_max), ..self }
     }
 
-    /// No fetch is sent while this much is buffered.
+    /// The limit for all partitions together. No fetch is sent while this much is buffered.
     pub(crate) fn total_bytes(self) -> usize {
         self.near_bytes.max(2 * self.backlog_bytes)
     }
 
-    /// A partition is not fetched while this much of it is buffered. That is more than one response, so that the next one
-    /// arrives while it is written.
+    /// The limit for one partition, which is not fetched while this much of it is buffered. The
+    /// limit exceeds one response, so that the next response arrives while the previous one is
+    /// written.
     pub(crate) fn partition_bytes(self) -> usize {
         (self.near_bytes / 4).max(self.backlog_bytes + self.backlog_bytes / 4)
     }

@@ -75,8 +75,8 @@ pub(crate) async fn complete<E: Env>(
     described.filter_map(|(topic, entries)| Some((topic.clone(), desired(link, &entries.ok()?)))).collect()
 }
 
-/// Gives an empty topic of the target the configs that a new copy of `source` gets. If it has another value of its own for
-/// one of them, nothing is changed and that config is returned.
+/// Gives an empty topic of the target the configs that a new copy of `source` gets. If the topic
+/// sets one of them to another value, nothing is changed and that conflict is returned.
 pub(crate) async fn adopt<E: Env>(
     link: &Link<E>,
     source: &str,
@@ -118,10 +118,10 @@ pub(crate) async fn adopt<E: Env>(
     Ok(None)
 }
 
-/// What came of one round.
+/// The results of one round.
 #[derive(Default)]
 struct Synced {
-    /// Failed requests, and whether a right is missing for each.
+    /// The failed requests, each with whether the cause is a missing permission.
     failures: Vec<(Problem, bool)>,
     warnings: Vec<Problem>,
     /// For each of the [`COMPARED`] keys, the topics whose copies have another value.
@@ -144,7 +144,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             warnings.push(for_link(Reason::ConfigNotCopied, message));
         }
 
-        // An outage is reported by the discovery of topics.
+        // Only denials are reported here. The discovery of topics reports an outage.
         let denied = failures.into_iter().filter_map(|(problem, is_denied)| is_denied.then_some(problem));
         link.monitor.set("configs", denied.collect(), warnings);
         env::timeout(link.env(), INTERVAL, changes.changed()).await;
@@ -167,8 +167,9 @@ async fn sync_all<E: Env>(session: &Session<'_, E>, routes: &BTreeMap<String, Ar
     synced
 }
 
-/// Whether a copy has records that the source lacks, from before the link adopted it or from before a problem; `None` if
-/// that is not known yet.
+/// Whether a copy has records that the source lacks, from before the link adopted it or from before
+/// a problem; `None` if that is not known yet. A shorter retention must not be copied to such a
+/// topic, because it would delete the only copy of those records.
 async fn has_own_records<E: Env>(session: &Session<'_, E>, route: &Arc<Route>) -> Option<bool> {
     if session.findings(&route.copy_id).all().iter().any(Finding::is_problem) {
         return Some(true);
@@ -176,7 +177,8 @@ async fn has_own_records<E: Env>(session: &Session<'_, E>, route: &Arc<Route>) -
 
     let partitions = Vec::from_iter(route.source_partitions());
     let due = Vec::from_iter(partitions.iter().map(|partition| (partition.clone(), Arc::clone(route))));
-    // A restored source has its old configs before the copier has noticed.
+    // A restored source shows its old configs before the copier has noticed the restore and raised
+    // a finding, so compare the logs now.
     copier::agrees(session, &due).await.into_iter().all(|agrees| agrees).then_some(())?;
 
     let mut has_history = false;
@@ -270,7 +272,8 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
         }
 
         if !changes.is_empty() && alter(&link.target, &route.target, &changes).await.is_err() {
-            // One refused value must not hold back the others.
+            // The changes are retried one by one, so that one rejected value does not hold back the
+            // others.
             for change in &changes {
                 let Err(error) = alter(&link.target, &route.target, std::slice::from_ref(change)).await
                 else {

@@ -1,8 +1,11 @@
 //! Moves batches from the source to the target, for the partitions that this worker owns.
 //!
-//! A partition is started (`start`), then fetched, converted (`convert`, `parallel`) and written (`flow`). On any failure its buffered
-//! batches are dropped and it is started again later, so a partition that is stuck holds no memory. With
-//! `mirrorMaker2.exactlyOnce` the writes go through transactions (`commit`).
+//! A partition is started (`start`), then fetched, converted (`convert`, `parallel`) and written
+//! (`flow`). With `mirrorMaker2.exactlyOnce` the writes go through transactions (`commit`).
+//!
+//! On any failure a partition's buffered batches are dropped, so a partition that is stuck holds no
+//! memory. It is started again later, and each start compares both logs anew. The copier therefore
+//! never continues from a position that a failed write or a truncation has made wrong.
 
 mod commit;
 mod compare;
@@ -57,25 +60,27 @@ struct Copying {
     batch_bytes_max: usize,
     /// The source offset after everything that is queued.
     queued_end: i64,
-    /// The target's log start; `None` if it does not follow the source's.
+    /// The highest log start offset that was sent to the target; `None` if the copy's log start
+    /// does not follow the source's.
     log_start: Option<i64>,
     buffered_bytes: usize,
+    /// The number of writes that are queued or in flight.
     writes: usize,
-    /// The last acknowledgement, or the first write after it.
+    /// The time of the last acknowledgement, or of the first write after it.
     written_at: Instant,
     /// Batches of a new leader epoch, which wait until that epoch is stored.
     held: Option<Held>,
-    /// What stops the partition once the batches before it are written.
+    /// The reason to stop the partition, which takes effect once the queued batches are written.
     obstacle: Option<Obstacle>,
     /// The writes that wait for the next transaction.
     unsent: Vec<(Vec<u8>, Tag)>,
-    /// What transactions have stored.
+    /// The progress that transactions have stored since the partition was started.
     stored: Option<Stored>,
 }
 
 /// Converted batches that may not be written yet.
 struct Held {
-    /// The fetch without its batches.
+    /// The fetched partition, without the bytes of its batches.
     fetched: FetchedPartition,
     converted: Converted,
     size_bytes: usize,
@@ -96,7 +101,8 @@ enum Phase {
 struct Slot {
     route: Arc<Route>,
     phase: Phase,
-    /// Changes whenever the partition is started, so that late results are recognised.
+    /// The number of the partition's latest start. The result of a task from an earlier start is
+    /// discarded, because it describes a position that the partition has left.
     attempt: u64,
     failures: u32,
 }
@@ -120,7 +126,7 @@ struct Copier<'a, E: Env> {
     session: &'a Session<'a, E>,
     fetcher: BatchFetcher<E>,
     producer: BatchProducer<E, Tag>,
-    /// In place of `producer`, if the link writes in transactions.
+    /// The transaction state, if the link writes in transactions. `producer` is then unused.
     transactions: Option<Transactions<E>>,
     slots: BTreeMap<TopicPartition, Slot>,
     /// The source's partition for each of the target's.
@@ -129,7 +135,8 @@ struct Copier<'a, E: Env> {
     attempts: u64,
     /// The sizes for the current round trips.
     buffers: Buffers,
-    /// How much is converted in a second, at the rate of the last large response. Writes wait for a conversion.
+    /// How many bytes are converted in a second, at the rate of the last large response. It limits
+    /// the size of a fetch, because writes wait while a response is converted.
     convertible_bytes: usize,
     buffered_bytes: usize,
     stalled_bytes: usize,
@@ -277,7 +284,7 @@ impl<'a, E: Env> Copier<'a, E> {
         self.fetcher.set_backlog_bytes(backlog_bytes);
     }
 
-    /// For how much time a fetch may take its bytes at once under a bandwidth limit.
+    /// Under a bandwidth limit, the time whose allowance one fetch may use at once.
     fn burst(&self) -> Duration {
         TICK + 4 * self.session.link.source_round_trips.least()
     }
@@ -331,7 +338,10 @@ impl<'a, E: Env> Copier<'a, E> {
         session.link.monitor.lock().base.buffered_bytes = self.buffered_bytes as u64;
         let now = session.link.env().now();
 
-        // Those that have failed repeatedly start by themselves, because a call takes as long as its slowest partition.
+        // Partitions that have failed repeatedly are started in a separate call, because a call
+        // takes as long as its slowest partition. A partition in the running transaction waits for
+        // its end, or it would start from a progress that the commit then advances, and copy those
+        // records twice.
         let mut due: [Vec<(Attempt, Arc<Route>)>; 2] = Default::default();
         for (partition, slot) in &mut self.slots {
             if matches!(slot.phase, Phase::Waiting(until) if until <= now)
@@ -362,7 +372,8 @@ impl<'a, E: Env> Copier<'a, E> {
         self.update(topic_partition, |partition| partition.is_copying = false);
     }
 
-    /// Halts a partition until its backoff has passed. What may be a change of leader is reported only if it repeats.
+    /// Halts a partition until its backoff has passed. An unavailable cluster is reported only if
+    /// that repeats, because it may be just a change of leader.
     fn fail(&mut self, topic_partition: &TopicPartition, problem: Problem) {
         let Some(slot) = self.slots.get_mut(topic_partition) else { return };
         let backoff = (RESTART_BACKOFF.0 * (1 << slot.failures.min(8))).min(RESTART_BACKOFF.1);
@@ -448,6 +459,11 @@ impl<'a, E: Env> Copier<'a, E> {
 
     fn on_started(&mut self, topic_partition: &TopicPartition, started: Started) {
         let Some(slot) = self.slots.get_mut(topic_partition) else { return };
+        assert!(
+            !matches!(slot.phase, Phase::Copying(_)),
+            "{topic_partition} is started again while batches of its last start may still be written"
+        );
+
         let route = Arc::clone(&slot.route);
         let next = started.progress.next;
         let position = FetchPosition { offset: Offset(next), epoch: started.epoch };
@@ -494,7 +510,9 @@ impl<'a, E: Env> Copier<'a, E> {
             self.producer.assign(&target, route.target_id, started.producer);
         }
 
-        // The copy starts later than the target ends. If it is empty or follows the source, its log starts there too.
+        // The copy continues at a later offset than the target's log end, so an empty batch fills
+        // the gap. If the target's log is empty, or follows a source that starts at that offset,
+        // its log start moves there too.
         if self.session.link.keeps_offsets() && started.target_end < next {
             let log_start =
                 if started.target_end == 0 || started.log_starts.is_some_and(|(_, source)| source == next) {

@@ -5,7 +5,7 @@
 //!
 //! 1. [`fence`] makes the diverged topic read-only.
 //! 2. [`Failback::read`] chooses where each partition is truncated ([`plan`]), and stores that in the link's state topic.
-//! 3. A person approves the loss.
+//! 3. A user approves the loss.
 //! 4. [`truncate`] lowers the offsets of the topic's groups ([`groups`]), and has the brokers truncate it.
 //! 5. [`adopt`] makes it a mirror topic, and the link continues at its log ends.
 //!
@@ -44,11 +44,11 @@ pub(crate) struct Failback {
     info: Info,
     /// One for each partition that loses records.
     truncations: Vec<Truncation>,
-    /// Whether all of them have been carried out.
+    /// Whether all truncations have been carried out.
     pub(crate) is_truncated: bool,
 }
 
-/// What became of the attempt to fence a diverged topic.
+/// The outcome of an attempt to fence a diverged topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FenceOutcome {
     Fenced,
@@ -69,7 +69,8 @@ pub(crate) async fn fence<E: Env>(
         return Ok(FenceOutcome::NotTruncatable);
     }
 
-    // The topic gets its earlier info back if a person releases it. The large fields would not fit into the mark twice.
+    // The topic gets its earlier info back if a user releases it. The large fields are left out,
+    // because they would not fit into the mark twice.
     let earlier = Info::parse(&marked.mark.info).map(|earlier| Info {
         replaced: None,
         groups: Vec::new(),
@@ -97,6 +98,9 @@ pub(crate) async fn fence<E: Env>(
 
 /// Removes the diverged records. The caller has an approval.
 pub(crate) async fn truncate<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Result<Outcomes, Problem> {
+    // The offsets are lowered first, which fails while a group that has read the diverged records
+    // has members. Such consumers would keep their position in memory, and could skip the records
+    // that the link then copies to those offsets.
     groups::lower(link, topics).boxed().await?;
 
     let requests: Vec<_> = topics.iter().map(|topic| (topic.count_truncation(), topic.new_ends())).collect();
@@ -137,6 +141,8 @@ impl Failback {
         let ends: Vec<Offset> = ends.into_iter().map(Offset).collect();
         let ends_at_switch: Vec<Offset> = info.end_offsets.iter().copied().map(Offset).collect();
 
+        // The truncations are chosen once and stored. Choosing them again could change them as
+        // retention proceeds or after some were carried out, and with them the approval.
         let store = &session.store;
         let key = format!("cuts/{}/{}", info.copy_id(topic.id), info.attempt);
         let truncations: Vec<Truncation> = match store.get(&key) {
@@ -196,7 +202,8 @@ impl Failback {
         (record_count, format!("{copy_id}:{}:{offsets:?};", self.info.attempt))
     }
 
-    /// The change of the mark that accompanies a truncation, so that the brokers refuse a late duplicate of the request.
+    /// The change of the mark that accompanies a truncation. It makes the brokers reject a late
+    /// duplicate of the request.
     fn count_truncation(&self) -> MirrorChange {
         let count = self.info.truncations.map(|count| count.wrapping_add(1));
         let info = Info { truncations: count, ..self.info.clone() };

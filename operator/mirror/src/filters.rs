@@ -57,7 +57,8 @@ pub(crate) fn is_internal(topic: &str, separator: &str) -> bool {
         || ends_with(&["", "checkpoints", "internal"])
 }
 
-/// Whether the filters of a link select a topic. Invalid filters may be meant to, so they do.
+/// Whether the filters of a link select a topic. Invalid filters count as selecting it, because
+/// they may be meant to.
 pub fn selects_topic(settings: &LinkSettings, topic: &str) -> bool {
     Filters::new(settings).ok().is_none_or(|filters| filters.includes_topic(topic))
 }
@@ -69,7 +70,8 @@ pub fn check_filters(settings: &LinkSettings) -> Vec<Violation> {
 
 fn compile(path: &str, patterns: &[String]) -> Result<RegexSet, Violation> {
     for (index, pattern) in patterns.iter().enumerate() {
-        // By itself first: between the anchors, `a)|(b` would be valid.
+        // Each pattern is first compiled alone, because the added group would balance a malformed
+        // one such as `a)|(b`.
         if let Err(error) = RegexBuilder::new(pattern).size_limit(COMPILED_BYTES_MAX.0).build() {
             let error = error.to_string();
             let cause = error.lines().last().unwrap_or_default().trim_start_matches("error: ");

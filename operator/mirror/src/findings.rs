@@ -1,5 +1,9 @@
-//! What has made a copy differ from its source, or may have. A finding is stored under the copy's id, so it outlasts
-//! workers and its own symptom, and ends with the copy.
+//! Findings: stored problems and warnings about what has made a copy differ from its source, or may
+//! have.
+//!
+//! A finding is stored under the copy's id, so it outlasts workers and ends with the copy. It also
+//! outlasts its own symptom: a source that was truncated and has grown again would otherwise look
+//! intact to the next worker.
 
 mod difference;
 
@@ -14,7 +18,8 @@ use serde::{Deserialize, Serialize};
 use crate::store::Store;
 pub(crate) use difference::{Difference, finding};
 
-/// Starts an approval that clears the warnings up to a time, in milliseconds since 1970.
+/// The prefix of an approval that clears the warnings up to a time. The time follows, in
+/// milliseconds since 1970.
 const ACCEPT: &str = "accept-";
 
 /// The time up to which an approval clears warnings, if it is of that kind.
@@ -27,18 +32,20 @@ pub(crate) fn accepted_until(approval: &str) -> Option<i64> {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Finding {
     pub(crate) reason: Reason,
-    /// `None` if it concerns the topic.
+    /// The partition; `None` if the finding concerns the whole topic.
     pub(crate) partition: Option<i32>,
     pub(crate) message: String,
-    /// When it was found, in milliseconds since 1970.
+    /// When the finding was raised, in milliseconds since 1970.
     pub(crate) at_ms: i64,
-    /// The first offset that it concerns, and the one after the last. `TargetTruncated`, `RecordsCopiedAgain` and
-    /// `LocalRecords` have the copy's offsets.
+    /// The first offset that the finding concerns, and the one after the last. These are the
+    /// source's offsets, except for `TargetTruncated`, `RecordsCopiedAgain` and `LocalRecords`,
+    /// which have the copy's.
     pub(crate) offsets: (i64, i64),
-    /// Whether it stays even if the last copied record turns out to be the same on both sides.
+    /// Whether the finding stays even if the last copied record turns out to be the same on both
+    /// sides.
     #[serde(default)]
     pub(crate) is_final: bool,
-    /// Whether no promotion begins while it stands, although it is only a warning.
+    /// Whether no promotion begins while the finding stands, although it is only a warning.
     #[serde(default)]
     pub(crate) blocks_promotion: bool,
     /// For `CopyStartsLater`: whether a new copy would keep the records that this one lacks.
@@ -78,23 +85,24 @@ impl Finding {
         matches!(self.reason, SourceChanged | SourceTruncated | TargetTruncated | RecordsLost)
     }
 
-    /// Whether it is a warning that a promotion waits for. That is not stored with `CopyStartsLater`, because a worker of
-    /// an earlier release could never clear that.
+    /// Whether this is a warning that a promotion waits for. `CopyStartsLater` is one, but is
+    /// stored without `blocks_promotion`, because a worker of an earlier release would obey the
+    /// flag and could never clear the finding.
     pub(crate) fn holds_promotion(&self) -> bool {
         self.blocks_promotion || self.reason == Reason::CopyStartsLater
     }
 
-    /// Whether it is a warning that a new copy would end.
+    /// Whether this is a warning that a new copy would end.
     pub(crate) fn asks_for_new_copy(&self) -> bool {
         self.needs_new_copy || self.reason == Reason::TombstonesAtRisk
     }
 
-    /// Whether it is a warning that the link's `approval` clears.
+    /// Whether this is a warning that the link's `approval` clears.
     pub(crate) fn is_accepted(&self, approval: Option<&str>) -> bool {
         !self.is_problem() && approval.and_then(accepted_until).is_some_and(|until| self.at_ms <= until)
     }
 
-    /// Its entry in a report; `topic` is the name on the source.
+    /// The finding's entry in a report. `topic` is the name on the source.
     pub(crate) fn reported(&self, topic: &str) -> Problem {
         let message = if self.is_problem() {
             self.message.clone()
@@ -105,7 +113,8 @@ impl Finding {
     }
 }
 
-/// How a person ends the problem of a copy without deleting it. It may have the only remaining records.
+/// How a user ends the problem of a copy without deleting the copy, which may have the only
+/// remaining records.
 pub(crate) fn keep_advice(mode: MirrorMode) -> &'static str {
     match mode {
         MirrorMode::OffsetPreserving => "fail the topic over to keep the copy",
@@ -113,12 +122,13 @@ pub(crate) fn keep_advice(mode: MirrorMode) -> &'static str {
     }
 }
 
-/// What a person can do about a copy that cannot continue.
+/// What a user can do about a copy that cannot continue.
 pub(crate) fn recovery_advice(mode: MirrorMode) -> String {
     format!("{}, or approve a new copy (docs/concepts/mirroring.md#copying-a-topic-again)", keep_advice(mode))
 }
 
-/// What remains of a finding: the end of its offsets, and the groups that it named.
+/// What remains of a cleared finding: the end of its offsets, and its groups. It keeps the same
+/// finding from being raised again.
 #[derive(Serialize, Deserialize)]
 struct Cleared {
     until: i64,
@@ -145,7 +155,7 @@ impl<E: Env> Findings<'_, E> {
         self.store.get(&self.key(partition, reason))
     }
 
-    /// If such a finding was cleared, the end of its offsets.
+    /// The end of the offsets of a cleared finding with this partition and reason, if there is one.
     pub(crate) fn cleared_until(&self, partition: Option<i32>, reason: Reason) -> Option<i64> {
         self.store.get::<Cleared>(&self.key(partition, reason)).map(|cleared| cleared.until)
     }

@@ -20,7 +20,9 @@ pub(crate) fn progress_record<E: Env>(
 ) -> Pair {
     let key = Progress::key(&route.copy_id, partition.partition.0);
     if session.link.keeps_offsets() {
-        // Any worker may append, so the one that has seen the latest epoch is right.
+        // Where offsets are kept, a former owner may still append. So the version is the leader
+        // epoch, and not the writer's claim: whichever worker has seen the latest epoch has the
+        // valid progress.
         let epoch = progress.epochs.last().map_or(-1, |(epoch, _)| i64::from(*epoch));
         Store::<E>::versioned(key, (epoch, progress.next), progress)
     } else {
@@ -58,6 +60,9 @@ pub(crate) async fn flush<E: Env>(session: &Session<'_, E>) -> Result<(), Client
         }
     }
 
+    // MirrorMaker 2's topics come second, because after a takeover the next worker adopts a
+    // progress there that is further than the stored one, and would lack the exact offset map for
+    // it.
     mm2::publish(session, changed).await;
     Ok(())
 }

@@ -41,14 +41,15 @@ const NEW_COPY_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// The most groups whose digests fit into a topic's mark.
 const DIGESTS_MAX: usize = 250;
 
-/// What came of one round.
+/// The results of one round.
 #[derive(Default)]
 pub(crate) struct Synced {
     pub(crate) problems: Vec<Problem>,
     warnings: Vec<Problem>,
     left_out: share::LeftOut,
     behind: GroupsBehind,
-    /// After the last copy of a promotion, by topic: [`crate::mark::Info::groups`].
+    /// For each topic, the digests for [`crate::mark::Info::groups`]. Only the last copy of a
+    /// promotion computes them.
     pub(crate) digests: BTreeMap<String, Vec<u32>>,
 }
 
@@ -95,7 +96,8 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             link.monitor.lock().base.groups_synced_at_ms = Some(now);
         }
 
-        // One failure may be a change of coordinator.
+        // Problems are reported from the second failing round on, because one failure may be a
+        // change of coordinator.
         let is_lasting = std::mem::replace(&mut was_failing, !problems.is_empty());
         link.monitor.set("groups", if is_lasting { problems } else { Vec::new() }, warnings);
         wait_for_next_round(session, &routes, started + interval).await;
@@ -149,7 +151,8 @@ async fn sync<E: Env>(
 ) -> Synced {
     let mut synced = copy_all(session, routes, groups, is_final).boxed().await;
 
-    // At the final copy both clusters are read-only, and it is too late to stop.
+    // The log starts are not compared at the final copy. Both clusters are read-only by then, and a
+    // warning must not keep them so.
     if session.link.keeps_offsets() && !is_final {
         let knows_all_groups = synced.problems.is_empty();
         let compared = starts::compare(session, routes, &synced.behind, knows_all_groups).boxed().await;
@@ -213,7 +216,7 @@ async fn copy_all<E: Env>(
 #[derive(Clone, Copy)]
 struct Pass {
     kind: OffsetKind,
-    /// When the round began, in milliseconds since 1970.
+    /// When the round began, in milliseconds of the monotonic clock.
     started: i64,
     is_final: bool,
 }
@@ -290,6 +293,8 @@ async fn apply<E: Env>(
     };
     let partitions =
         committed.iter().flat_map(|(_, offsets)| offsets.keys()).chain(gone.values().flatten()).collect();
+    // The logs are compared after the offsets were fetched. In the other order, the source could be
+    // restored in between, and its groups' offsets would be for other records than the copy has.
     let trust = trust::assess(comparisons, session, routes, &partitions).boxed().await;
     let unconfirmed = Vec::from_iter(
         trust.iter().filter(|(_, it)| **it == Trust::Unconfirmed).map(|(partition, _)| partition),
@@ -303,7 +308,8 @@ async fn apply<E: Env>(
         synced.problems.push(for_link(Reason::GroupSyncFailed, message));
     }
 
-    // A source that was restored has lost offsets that nobody deleted.
+    // Offsets are deleted only in trusted partitions. A source that was restored has lost offsets
+    // that no client deleted.
     gone.values_mut()
         .for_each(|partitions| partitions.retain(|partition| trust.get(partition) == Some(&Trust::Trusted)));
     deleted::remove(session, routes, kind, &gone, synced).boxed().await;
@@ -329,7 +335,9 @@ async fn copy<E: Env>(
     }
 
     if !link.keeps_offsets() {
-        // A translation holds only if the next owner starts from these maps, and has not started yet.
+        // A translation is valid only if the next owner of the partition starts from these maps. So
+        // they are stored first, and the heartbeat then proves that no other owner has started. One
+        // that started from an older map would copy records again, to other offsets.
         flush(session).await.map_err(|error| failure(Side::Target, "write to the state topic", &error))?;
         link.member
             .heartbeat(session.rank)
@@ -337,8 +345,9 @@ async fn copy<E: Env>(
             .map_err(|error| failure(Side::Target, "confirm the worker's partitions", &error))?;
     }
 
-    // An advance is recorded before it is committed and a rewind after, so that the recorded offset is never the lower
-    // one.
+    // An advance is recorded before it is committed, and a rewind after. So even after a crash, the
+    // recorded offset is never below the one that the link has committed. Otherwise the link would
+    // take its own commit for a consumer's on the target, and never rewind it.
     let all =
         || translated.iter().flat_map(|(group, offsets)| offsets.iter().map(move |offset| (*group, offset)));
     note(session, all().filter(|(_, offset)| !offset.offsets.is_rewind()).collect(), pass).await?;
@@ -390,7 +399,8 @@ async fn note<E: Env>(
         return Ok(());
     }
 
-    // Readers of checkpoints take them for those of consumer groups.
+    // Share groups get no checkpoints, because their readers would take them for those of consumer
+    // groups.
     if let Some(names) = link.mm2.as_ref().filter(|_| kind == OffsetKind::Committed) {
         let checkpoint = |(group, offset): &(&String, &Translated)| {
             let Copied(source, target, _) = offset.offsets.new;
@@ -422,7 +432,8 @@ async fn note<E: Env>(
     Ok(())
 }
 
-/// Commits what is to replace the group's offsets on the target. The coordinator refuses it if the group has members.
+/// Commits the offsets that are to replace the group's on the target. The coordinator rejects them
+/// if the group has members.
 async fn commit<E: Env>(
     session: &Session<'_, E>,
     kind: OffsetKind,

@@ -15,10 +15,11 @@ use crate::link::{Link, Session};
 use crate::problem::{for_link, is_unsupported, some_of};
 use crate::retries;
 
-/// Brokers log every denial.
+/// The interval between checks. It is long because brokers log every denial.
 const INTERVAL: Duration = Duration::from_secs(600);
 const RETRY: Duration = Duration::from_secs(20);
-/// Completes a prefix to a name, and explains the denial in a broker's log.
+/// The suffix that completes a prefix to a sample name. It also explains the denial in a broker's
+/// log.
 const SAMPLE_SUFFIX: &str = "ottla-mirror-probe";
 
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
@@ -105,7 +106,7 @@ fn literal_start(expression: &str) -> (String, bool) {
     while let Some(character) = characters.next() {
         let literal = match character {
             '\\' => characters.next().filter(|escaped| ".-".contains(*escaped)),
-            // These make the previous character optional.
+            // These quantifiers make the previous character optional.
             '?' | '*' | '{' => start.pop().and(None),
             '.' | '+' | '(' | '[' | '^' | '$' => None,
             other => Some(other),

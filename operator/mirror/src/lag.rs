@@ -60,7 +60,8 @@ async fn list<E: Env>(
         .collect()
 }
 
-/// Names the open transactions at which copies stand. `behind` has the end of each copy and of its source.
+/// Returns a problem for each copy that is held back by an open transaction. `behind` has the end
+/// of each copy and of its source.
 pub(crate) async fn held_back<E: Env>(
     source: &Client<E>,
     behind: &BTreeMap<TopicPartition, (i64, i64)>,
@@ -72,7 +73,7 @@ pub(crate) async fn held_back<E: Env>(
         let stable = stable.ok().and_then(|stable| stable.offset);
         let Some(stable) = stable.filter(|stable| stable.0 < end && stable.0 <= copied) else { continue };
 
-        // Kafka before 3.0 does not name the producers.
+        // Kafka before 3.0 cannot list the producers, so the message may lack them.
         let open = source.open_transactions(&topic_partition).await.unwrap_or_default();
         let producers = if open.is_empty() {
             String::new()
@@ -102,6 +103,9 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
         rounds += 1;
         let partitions: Vec<TopicPartition> = link.monitor.lock().partitions.keys().cloned().collect();
         let now = Now::read(link.env());
+        // The positions are taken before the source's ends. In the other order, a copy could
+        // advance beyond the end that was read, and would be restarted as if its source had been
+        // truncated.
         positions = self::positions(session, &positions);
         // The source may have been restored if it has closed its connections.
         let opened = link.source.connections_opened();
@@ -137,7 +141,8 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             state.is_measured |= has_started;
         }
         positions.keys().for_each(|topic_partition| tombstones::check(session, topic_partition));
-        // One failure may be a change of leader.
+        // Problems are reported from the second failing round on, because one failure may be a
+        // change of leader.
         let is_lasting = std::mem::replace(&mut was_failing, !problems.is_empty());
         link.monitor.set("lag", if is_lasting { problems } else { Vec::new() }, kept_histories(&positions));
         link.monitor.set("stalls", stalls.check(link, &measured).await, Vec::new());

@@ -1,11 +1,40 @@
-//! The worker of a mirror link. It copies topics, their configs and group offsets from a source to a target cluster,
-//! and promotes or fails over the copies. docs/concepts/mirroring.md describes it for users.
+//! The worker of a mirror link. It copies topics, their configs and group offsets from a source to
+//! a target cluster, and promotes or fails over the copies. docs/concepts/mirroring.md describes it
+//! for users.
 //!
-//! The workers of a link join one group on the target and divide the partitions by rank (`worker`). Each discovers the
-//! topics (`topics`) and copies its partitions (`copier`). Rank 0 also creates topics, copies configs and ACLs, and
-//! carries out promotions.
+//! # Terms
 //!
-//! Invariant: knows no Kubernetes, and reaches the clusters only through `Env`. All durable state is on the target.
+//! - A *copy* is the target's topic for one topic of the source. A *route* pairs the two once the
+//!   copy is ready for records.
+//! - In mode *OffsetPreserving*, each record keeps its offset, and only the link can write to the
+//!   copy. The topic's *mark*, a part of its metadata, says which link that is (`mark`).
+//! - In mode *MirrorMaker2*, the target assigns new offsets, and an *offset map* translates those
+//!   of groups (`offset_map`). The link's *topic of origins* records where each copy comes from.
+//! - The *state topic* on the target stores everything else (`store`), above all each partition's
+//!   *progress*: how far it was copied.
+//! - A *switch* makes copies writable. A *promotion* is a switch that loses nothing: it first
+//!   *fences* the source's topic, which makes it read-only, and waits until the copy is *drained*,
+//!   which means complete. A *failover* is a switch without the source.
+//! - A *link back* copies in the other direction after a switch. It *adopts* the former source as
+//!   its copy. If that topic has *diverged*, by taking records that were never copied, a *failback*
+//!   truncates it first.
+//! - A *problem* stops a partition, a topic or the link, and a *warning* is only reported. A
+//!   *finding* is either of them in stored form: a way in which a copy differs from its source, or
+//!   may.
+//! - An *approval* is the value with which a user accepts one specific loss of records.
+//!
+//! # Workers
+//!
+//! The workers of a link join one group on the target. Each gets a *rank*, its index in the group,
+//! and the ranks divide the partitions (`worker`). A *generation* lasts until the group rebalances,
+//! and a worker begins it by writing a *claim* to the state topic, which orders its writes after
+//! those of earlier workers.
+//!
+//! Each worker discovers the topics (`topics`) and copies its partitions (`copier`). Rank 0 also
+//! creates topics, copies configs and ACLs, and carries out promotions.
+//!
+//! Invariant: this crate knows no Kubernetes, and reaches the clusters only through `Env`. All
+//! durable state is on the target.
 
 mod acls;
 mod beginning;

@@ -52,7 +52,8 @@ pub(crate) async fn offsets_of<E: Env>(
     }
 }
 
-/// [`offsets_of`] for any kind of group. Fails if a start offset that `is_needed` is unknown, and omits other such ones.
+/// Like [`offsets_of`], for any kind of group. A share group's start offset may be unknown: that is
+/// an error if its partition `is_needed`, and otherwise the partition is left out.
 pub(crate) async fn positions_of<E: Env>(
     client: &Client<E>,
     kind: OffsetKind,
@@ -78,7 +79,7 @@ pub(crate) async fn positions_of<E: Env>(
     Ok(offsets)
 }
 
-/// Whether a coordinator has refused to set a group's offsets because the group has members.
+/// Whether a coordinator has rejected a group's offsets because the group has members.
 pub(crate) fn has_members(error: &ClientError) -> bool {
     use ErrorCode::{
         IllegalGeneration, NonEmptyGroup, RebalanceInProgress, StaleMemberEpoch, UnknownMemberId,
@@ -95,7 +96,7 @@ pub(crate) struct Link<E: Env> {
     pub(crate) target: Client<E>,
     pub(crate) config: WorkerConfig,
     pub(crate) filters: Filters,
-    /// In mode MirrorMaker2.
+    /// The names of MirrorMaker 2's topics; `None` in mode OffsetPreserving.
     pub(crate) mm2: Option<MirrorMaker2Names>,
     pub(crate) monitor: Monitor,
     pub(crate) member: RankedMember<E>,
@@ -137,19 +138,22 @@ impl<E: Env> Link<E> {
 pub(crate) struct Session<'a, E: Env> {
     pub(crate) link: &'a Link<E>,
     pub(crate) rank: Rank,
-    /// Until then, no other worker can have its partitions.
+    /// The time until which the worker's membership is certain, so that no other worker can own its
+    /// partitions.
     pub(crate) member_until: Mutex<Instant>,
     pub(crate) store: Store<E>,
-    /// `None` until the topics were discovered once.
+    /// The current routes; `None` until the topics were discovered once.
     pub(crate) routes: watch::Sender<Option<Routes>>,
     /// The source's topics that are copies of the target's, each with the name of its original.
     pub(crate) returning: Mutex<BTreeMap<String, String>>,
-    /// Held while group offsets are copied.
+    /// The partitions that were found to agree with the source. The lock is held while group
+    /// offsets are copied.
     pub(crate) group_sync: tokio::sync::Mutex<caches::Comparisons>,
     /// Held while progress is stored.
     pub(crate) flushing: tokio::sync::Mutex<()>,
     pub(crate) mm2_state: Mutex<caches::Mm2State>,
-    /// Held while ACLs are copied; `None` until the other links' state was read.
+    /// The ACLs that other links have created; `None` until their state was read. The lock is held
+    /// while ACLs are copied.
     pub(crate) acl_sync: tokio::sync::Mutex<Option<caches::DerivedAcls>>,
 }
 

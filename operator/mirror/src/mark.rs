@@ -7,14 +7,17 @@ use client::MirrorMark;
 use model::Uuid;
 use serde::{Deserialize, Serialize};
 
-/// Follows a link's id in the mark of a source topic that its promotion made read-only.
+/// The suffix after a link's id in the mark of a source topic that its promotion has made
+/// read-only.
 pub(crate) const FENCE_SUFFIX: &str = "/fence";
-/// Follows a link's id while a failover has shut out the workers and reads the final offsets.
+/// The suffix after a link's id while a failover has shut out the workers and reads the final
+/// offsets.
 pub(crate) const STOPPING_SUFFIX: &str = "/stopping";
-/// Follows a link's id while a former source waits for its truncation.
+/// The suffix after a link's id while a former source waits for its truncation.
 pub(crate) const DIVERGED_SUFFIX: &str = "/diverged";
 
-/// Limits on [`Info::end_offsets`], which leave room for a fence around the info and for the brokers' list of truncations.
+/// Limits on [`Info::end_offsets`]. They leave space in the mark for a fence around the info, and
+/// for the brokers' list of truncations.
 const END_OFFSETS_MAX: usize = 1000;
 const INFO_BYTES_MAX: usize = 6500;
 
@@ -28,12 +31,15 @@ pub(crate) struct Info {
     pub(crate) source_topic_id: String,
     /// The clusters that the records came through, the source last.
     pub(crate) origins: Vec<String>,
-    /// One more than the source topic's. Of two topics that were each other's copy, the later copy has the higher.
+    /// The source topic's generation plus one. Of two topics that were each other's copy, the later
+    /// copy has the higher generation. It is unrelated to the generation of the workers' group.
     pub(crate) generation: u32,
-    /// The log ends at the switch; while adopting, those that the topic must have.
+    /// A digest of the log ends at the switch. While adopting, it is that of the ends that the
+    /// topic must have.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) ends: Option<Ends>,
-    /// The same for each partition, if they fit. Only then can a link back truncate the former source.
+    /// The log end of each partition at the switch, if they all fit into the mark. Only then can a
+    /// link back truncate the former source.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) end_offsets: Vec<i64>,
     /// After a switch, and on the topic that a link back adopts: when the standby became writable, in milliseconds since
@@ -45,19 +51,22 @@ pub(crate) struct Info {
     pub(crate) truncations: Option<u32>,
     /// The partitions below this number start at the source's end.
     pub(crate) latest: i32,
-    /// On a copy: from before a promotion fences the source until it is complete, or the fence is lifted.
+    /// On a copy: whether a promotion has begun. It is set before the source is fenced, and stays
+    /// until the promotion is complete or the fence is lifted.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_promoting: bool,
-    /// A fence counts only while the copy has the same number. Raising the copy's cancels the promotion.
+    /// The number of the promotion or failback attempt. A fence counts only while the copy has the
+    /// same number, so raising the copy's cancels the promotion.
     #[serde(skip_serializing_if = "is_zero")]
     pub(crate) attempt: u32,
-    /// After a switch: whether a later link has switched the topic back, so that this stage is nobody's state.
+    /// After a switch: whether a later link has switched the topic back, so that this stage no
+    /// longer describes the topic.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_superseded: bool,
     /// On a fence: whether another link's promotion relies on it too, so that it is not lifted.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_shared: bool,
-    /// On a fence or a diverged topic: the info that the topic gets back if the link lets go of it.
+    /// On a fence or a diverged topic: the info that the topic gets back if the link releases it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) replaced: Option<Box<Info>>,
     /// After a promotion, and on the topic that a link back adopts: a digest for each group of its offsets on the former
@@ -148,7 +157,7 @@ impl Ends {
     }
 }
 
-/// FNV-1a. Its results are stored, so it must not change.
+/// The FNV-1a hash of a text. Digests are stored, so the function must not change.
 pub(crate) fn digest(text: &str) -> u64 {
     digest_bytes(text.as_bytes())
 }

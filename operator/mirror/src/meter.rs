@@ -7,11 +7,11 @@ const WINDOW_MS: i64 = 30_000;
 pub struct Summary {
     /// The last value.
     pub last: f64,
-    /// The least.
+    /// The smallest value.
     pub min: f64,
-    /// The greatest.
+    /// The largest value.
     pub max: f64,
-    /// The mean.
+    /// The mean of the values.
     pub avg: f64,
 }
 

@@ -129,7 +129,8 @@ pub(crate) async fn taken_over<E: Env>(session: &Session<'_, E>) -> Result<Optio
         };
     read_all(&link.target, Side::Target, &topic, visit).await?;
 
-    // Copying everything again is not what was asked for.
+    // Without any progress, the takeover is most likely misconfigured. Continuing would copy every
+    // record a second time.
     if peer.partitions.is_empty() {
         let message = format!(
             "topic {topic} on the target has no progress of connector '{connector}' for the source alias '{}'; correct \

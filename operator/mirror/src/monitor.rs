@@ -1,4 +1,4 @@
-//! The state of a worker as others see it: its report and its metrics.
+//! The state of a worker that its report and its metrics show.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,7 +31,7 @@ pub(crate) struct State {
     pub(crate) awaited: Vec<&'static str>,
     /// The worker's own partitions, by their names on the source.
     pub(crate) partitions: BTreeMap<TopicPartition, PartitionState>,
-    /// By group and target partition.
+    /// The latency of copying each group's offset, by group and target partition.
     pub(crate) checkpoints: BTreeMap<(String, TopicPartition), Meter>,
     /// Problems and warnings, by the activity that found them.
     outcomes: BTreeMap<&'static str, (Vec<Problem>, Vec<Problem>)>,
@@ -42,11 +42,11 @@ pub(crate) struct State {
 pub struct PartitionStats {
     /// The topic's name on the source.
     pub topic: String,
-    /// Its name on the target.
+    /// The topic's name on the target.
     pub target_topic: String,
     /// The partition.
     pub partition: i32,
-    /// Whether it is being copied.
+    /// Whether the partition is being copied.
     pub is_copying: bool,
     /// Offsets between the end of the copy and the source's high watermark.
     pub lag_records: u64,
@@ -60,9 +60,9 @@ pub struct PartitionStats {
     pub record_rate: f64,
     /// Bytes per second.
     pub byte_rate: f64,
-    /// From the newest timestamp of a batch to its fetch.
+    /// The time from the newest timestamp of a batch to its fetch.
     pub record_age_ms: Summary,
-    /// From the newest timestamp of a batch to the target's acknowledgement.
+    /// The time from the newest timestamp of a batch to the target's acknowledgement.
     pub replication_latency_ms: Summary,
 }
 
@@ -75,7 +75,7 @@ pub struct CheckpointStats {
     pub target_topic: String,
     /// The partition.
     pub partition: i32,
-    /// From reading the offset on the source to storing its translation.
+    /// The time from reading the offset on the source to storing its translation.
     pub latency_ms: Summary,
 }
 

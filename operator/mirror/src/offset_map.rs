@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Beyond this, some runs of the older half are forgotten.
+/// The most runs in a map. Beyond this, some runs of the older half are forgotten.
 const RUNS_MAX: usize = 512;
 
-/// `length` records with consecutive offsets on both sides.
+/// A run of `length` records that have consecutive offsets on both sides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Run {
     source: i64,
@@ -13,8 +13,9 @@ struct Run {
     length: i64,
 }
 
-/// Runs in ascending order on both sides. Every record from a run's source offset on is in the copy at or after the
-/// run's target offset, so forgetting a run makes a translation less exact but never too high.
+/// Runs in ascending order on both sides. Every record from a run's source offset on is in the copy
+/// at or after the run's target offset. So forgetting a run makes a translation less exact, but
+/// never too high: a group may read records twice, and never skips one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "Vec<[i64; 3]>", try_from = "Vec<[i64; 3]>")]
 pub(crate) struct OffsetMap {
@@ -22,7 +23,8 @@ pub(crate) struct OffsetMap {
 }
 
 impl OffsetMap {
-    /// Notes `length` copied records; with 0, that the copy of `source` will not come before `target`.
+    /// Notes `length` copied records. A length of 0 notes that the copy of the record at `source`
+    /// will not come before `target`.
     pub(crate) fn add(&mut self, source: i64, target: i64, length: i64) {
         // A run beyond the new one is void: the target was truncated, or these records are copied again.
         while self.runs.pop_if(|last| last.source >= source || last.target > target).is_some() {}
@@ -134,9 +136,19 @@ impl OffsetMap {
     }
 }
 
-/// Stored as the distances from the end of the previous run, and the length.
+/// A map is stored as a list of runs, each with its distances from the end of the previous run, and
+/// its length.
 impl From<OffsetMap> for Vec<[i64; 3]> {
     fn from(map: OffsetMap) -> Self {
+        // A map that does not ascend could not be read again, and its partition would lose its
+        // progress.
+        debug_assert!(
+            map.runs
+                .is_sorted_by(|run, next| run.source + run.length <= next.source
+                    && run.target + run.length <= next.target),
+            "the runs of an offset map overlap or descend"
+        );
+
         let mut end = (0, 0);
         let encode = |run: Run| {
             let (source, target) =

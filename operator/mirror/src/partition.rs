@@ -27,7 +27,8 @@ pub(crate) struct Progress {
     /// The source's leader epochs from the one before `next` on, each with the first offset that was seen in it.
     pub(crate) epochs: Vec<(i32, i64)>,
     pub(crate) map: OffsetMap,
-    /// From the first release: the last range that `onGap: Skip` left out, and when. It becomes a finding.
+    /// The last range that `onGap: Skip` left out, and when, as the first release stored it. The
+    /// next start turns it into a finding.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) skipped: Option<(i64, i64, i64)>,
     /// Whether MirrorMaker 2's progress and checkpoints are about an earlier copy, which was deleted.
@@ -37,7 +38,8 @@ pub(crate) struct Progress {
     pub(crate) began_at_ms: i64,
     /// Mode OffsetPreserving: an adopted topic had records before this offset that the source lacked.
     pub(crate) history_end: i64,
-    /// Whether the source's next deletion also deletes those records, because its retention was never seen to be shorter.
+    /// Whether the source's next deletion also deletes the records before `history_end`, because
+    /// its retention was never seen to be shorter.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) history_follows: bool,
     /// Until the copy is complete for the first time: the source's end when it began, or when it last skipped records.
@@ -70,7 +72,7 @@ impl Progress {
         format!("progress/{topic_id}.")
     }
 
-    /// Notes that the first copy is complete, if it has just become so.
+    /// Notes that the first copy is complete, if it has just become so. Returns whether it has.
     pub(crate) fn completes(&mut self) -> bool {
         self.first_end.take_if(|end| self.next >= *end).is_some()
     }
@@ -145,7 +147,8 @@ impl Progress {
         self.map.last_record().filter(|(_, last)| (0..=*last).contains(&end)).map(|(_, last)| (end, last + 1))
     }
 
-    /// Goes back to copy again what the copy had from its offset `end` on, and returns the offsets that it has lost.
+    /// Goes back to copy again what the copy had from its offset `end` on. Returns the offsets that
+    /// it has lost; `None` if it has lost none, and nothing changes.
     pub(crate) fn rewind(&mut self, end: i64) -> Option<(i64, i64)> {
         let lost = self.lost_from(end)?;
         self.rewound_from = self.rewound_from.max(std::mem::replace(&mut self.next, self.map.truncate(end)?));
@@ -186,20 +189,22 @@ impl Progress {
 #[derive(Debug)]
 pub(crate) struct PartitionState {
     pub(crate) route: Arc<Route>,
-    /// `None` until the partition was started in this generation.
+    /// The progress; `None` until the partition was started in this generation.
     pub(crate) progress: Option<Progress>,
     /// Whether `progress` has changed since it was stored.
     pub(crate) is_dirty: bool,
     pub(crate) is_copying: bool,
-    /// Whether the offsets of either side contradict the progress, so that the copier has to start it again.
+    /// Whether the offsets of either side contradict the progress, so that the copier has to start
+    /// the partition again.
     pub(crate) needs_start: bool,
     pub(crate) follows_log_start: bool,
-    /// Whether only [`Progress::keeps_history`] keeps it from following the source's log start.
+    /// Whether only [`Progress::keeps_history`] keeps the copy from following the source's log
+    /// start.
     pub(crate) keeps_history: bool,
     pub(crate) problem: Option<Problem>,
     /// The last failure that was retried since the copy last advanced.
     pub(crate) retried: Option<Problem>,
-    /// `delete.retention.ms` of a compacted source topic.
+    /// The source topic's `delete.retention.ms`, if it is compacted.
     pub(crate) tombstone_ms: Option<i64>,
     pub(crate) lag: Lag,
     pub(crate) record_count: u64,
@@ -248,7 +253,8 @@ pub(crate) struct Lag {
     ends: VecDeque<(i64, i64)>,
     /// The latest time at which everything in the source is known to be in the copy.
     complete_at: Option<i64>,
-    /// The same by the workers' clocks alone, without the timestamps of records.
+    /// Like `complete_at`, but by the workers' clocks alone. The timestamps of records, which
+    /// producers choose, do not count.
     seen_complete_at: Option<i64>,
     /// Whether the time before this worker has been counted.
     has_history: bool,

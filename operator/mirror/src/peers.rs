@@ -14,16 +14,17 @@ use crate::retries;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
-/// How the partitions of a topic are doing. Of several, the latest variant counts.
+/// The state of a topic's partitions. The variants go from best to worst, and a topic has that of
+/// its worst partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) enum Health {
     #[default]
     Copying,
-    /// Not compared with the source yet.
+    /// A partition has not been compared with the source yet.
     Starting,
-    /// A problem that may pass by itself.
+    /// A partition has a problem that may pass by itself.
     Failing,
-    /// A problem that needs a person.
+    /// A partition has a problem that a user must resolve.
     Stopped,
 }
 
@@ -41,7 +42,7 @@ impl Health {
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Peer {
     generation: i32,
-    /// A digest of what its file says to copy, and from where.
+    /// A digest of the worker's settings and of its source's cluster id.
     settings: u64,
     /// The topics that are not `Copying`.
     topics: BTreeMap<String, Health>,
@@ -51,7 +52,7 @@ fn key(rank: u32) -> String {
     format!("worker/{rank}")
 }
 
-/// `None` until the copier has its partitions.
+/// This worker's record; `None` until the topics were discovered.
 fn own<E: Env>(session: &Session<'_, E>, settings: &str) -> Option<Peer> {
     let routes = session.routes.borrow().clone()?;
     let state = session.link.monitor.lock();

@@ -67,6 +67,8 @@ impl Promotion {
         let topics: Vec<_> = candidates.iter().map(|candidate| candidate.topic).collect();
         let steps = next_steps(&topics, readiness);
 
+        // Each topic takes one step a round. A fence therefore follows only a round that has read
+        // the copy's mark as promoting, and a lift only one that has read the cancellation.
         let mut actions = Actions::new(session, round, &candidates, &steps);
         actions.mark_copies().await;
         actions.lift_fences().await;

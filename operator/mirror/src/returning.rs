@@ -28,7 +28,7 @@ use crate::{lag, retries};
 pub(crate) const RETURNED_PREFIX: &str = "ottlaEch";
 
 const CONCURRENT_GROUPS: usize = 8;
-/// Brokers log every denial.
+/// The interval after a denied request. It is long because brokers log every denial.
 const DENIED_INTERVAL: Duration = Duration::from_secs(60);
 
 /// What is known of one group in one partition.
@@ -70,7 +70,7 @@ fn translated_from(metadata: &str) -> Option<i64> {
     i64::from_str_radix(metadata.strip_prefix(RETURNED_PREFIX)?, 16).ok()
 }
 
-/// A failed request, and the right that it needs.
+/// A failed request, and the permission that it needs.
 struct FailedRequest {
     right: String,
     error: ClientError,
@@ -108,7 +108,7 @@ impl Cursor {
     }
 }
 
-/// By group and partition of the copy.
+/// The checkpointed offset in the copy, by group and partition of the copy.
 type Checkpoints = BTreeMap<(String, TopicPartition), i64>;
 
 /// What the opposite link has published.
@@ -121,8 +121,9 @@ struct Opposite {
 }
 
 impl Opposite {
-    /// Reads on, and returns the highest checkpoints since the previous call. An advance has its checkpoint before its
-    /// commit and a rewind after, so they cover every commit of the opposite link that was fetched between the calls.
+    /// Reads the new records, and returns the highest checkpoints since the previous call. An
+    /// advance has its checkpoint before its commit and a rewind after, so they cover every commit
+    /// of the opposite link that was fetched between the calls.
     async fn read<E: Env>(
         &mut self,
         link: &Link<E>,
@@ -225,6 +226,8 @@ async fn round<E: Env>(
         return Ok(failures);
     }
 
+    // The checkpoints are read after the offsets. In the other order, the opposite link could
+    // commit in between, and its own commit would be translated back as if a consumer had made it.
     let checkpoints = opposite.read(link, names).await?;
     let logs =
         logs(link, read.iter().map(|(_, original, ..)| original.clone()).collect(), &mut failures).await;
@@ -273,7 +276,8 @@ fn reading(original: &TopicPartition) -> String {
     format!("Read on topic {} on the target", original.topic)
 }
 
-/// Commits what is to replace the group's offsets in the originals. The coordinator refuses it if the group has members.
+/// Commits the offsets that are to replace the group's in the originals. The coordinator rejects
+/// them if the group has members.
 async fn commit<E: Env>(
     target: &Client<E>,
     group: &str,

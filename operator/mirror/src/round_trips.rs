@@ -24,7 +24,8 @@ pub(crate) struct RoundTrips {
 }
 
 impl RoundTrips {
-    /// The least of them, which has waited least in queues; zero until it is known.
+    /// The shortest recent round trip, which has waited least in queues; zero until there are
+    /// enough samples.
     pub(crate) fn least(&self) -> Duration {
         let samples = self.samples.lock();
         if samples.len() < SAMPLES_MIN {
@@ -54,7 +55,8 @@ impl RoundTrips {
     }
 }
 
-/// Names the one limit that the worker can neither see nor lift.
+/// Logs advice about the brokers' socket buffers, the one limit that the worker can neither see nor
+/// lift.
 fn advise(side: Side, round_trip: Duration) {
     let (cluster, key) = match side {
         Side::Source => ("source", "socket.send.buffer.bytes"),

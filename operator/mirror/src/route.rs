@@ -13,7 +13,8 @@ pub(crate) struct Route {
     pub(crate) source_id: Uuid,
     pub(crate) target: String,
     pub(crate) target_id: Uuid,
-    /// Identifies this copy in the state topic; a copy that is deleted and created again has another.
+    /// The id of this copy in the state topic. A copy that is deleted and created again has another
+    /// id.
     pub(crate) copy_id: String,
     /// The partitions that exist on both sides.
     pub(crate) partition_count: i32,
@@ -36,5 +37,5 @@ impl Route {
     }
 }
 
-/// By source topic.
+/// The routes of a link, by the name of the source topic.
 pub(crate) type Routes = Arc<BTreeMap<String, Arc<Route>>>;

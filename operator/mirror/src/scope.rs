@@ -21,7 +21,8 @@ pub(crate) enum Scope {
 }
 
 impl Scope {
-    /// `stages` are those of the link's copies, which are all that the first release has left of a promotion.
+    /// Reads the link's scope. The first release stored none, so it is then inferred from `stages`,
+    /// those of the link's copies.
     pub(crate) fn read<E: Env>(session: &Session<'_, E>, stages: &[Stage]) -> Self {
         let is_over = stages.contains(&Stage::Promoted)
             && !stages.iter().any(|it| matches!(it, Stage::Adopting | Stage::Mirroring));
@@ -33,7 +34,7 @@ impl Scope {
         }
     }
 
-    /// A topic's own `state: Promoted` always counts.
+    /// Whether a topic may still get a copy. A topic with its own `state: Promoted` always may.
     pub(crate) fn has(&self, settings: &LinkSettings, topic: &str) -> bool {
         let is_named =
             || settings.override_of(topic).is_some_and(|entry| entry.state == Some(LinkState::Promoted));

@@ -14,7 +14,8 @@ use crate::link::{Link, Session};
 
 const INTERVAL: Duration = Duration::from_secs(10);
 const LISTING_LIMIT: Duration = Duration::from_secs(5);
-/// These bound the report, which is stored every few seconds.
+/// Limits on the number of clients and the length of their names. They bound the report, which is
+/// stored every few seconds.
 const CLIENTS_MAX: usize = 20;
 const NAME_BYTES_MAX: usize = 200;
 
@@ -35,7 +36,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
 async fn list<E: Env>(link: &Link<E>, topics: Vec<String>) -> SourceClients {
     let listed_at_ms = link.env().wall_clock().0;
 
-    // Brokers log every denial, but not this question.
+    // The permission is checked first, because brokers log every denied request but not this check.
     if link.source.may_on_cluster(Operation::Describe).await == Ok(false) {
         let cause = "the link's user lacks the permission Describe on the source cluster".to_owned();
         return SourceClients { listed_at_ms, unknown: vec![cause], ..SourceClients::default() };

@@ -70,7 +70,8 @@ pub(crate) async fn compare<E: Env>(
             // An acceptance covers only the groups that its warning was about.
             match (found.filter(|found| !findings.was_cleared(found)), known) {
                 (Some(found), _) => session.raise(&route.copy_id, &found),
-                // Nobody has accepted it, so the same offsets can cause another.
+                // No user has accepted this warning. It is cleared without its offsets, so that the
+                // same offsets can raise it again.
                 (None, Some(known)) => findings.clear(&Finding { offsets: (0, 0), ..known }),
                 (None, None) => {}
             }
@@ -128,7 +129,8 @@ async fn with_retained_records<E: Env>(
         let missing = || Err(ClientError::NotAvailable(format!("no configs of topic {}", partition.topic)));
         let configs = configs.get(&partition.topic).cloned().unwrap_or_else(missing);
         match retention_of(&configs.map_err(|error| (Side::Target, error))?) {
-            // The copy has deleted whatever did not fit, and a new one would do the same.
+            // With a size limit, the copy has deleted whatever did not fit, and a new one would do
+            // the same.
             Retention { bytes: Some(_), .. } => {}
             Retention { ms: None, .. } => drop(retained.insert(partition)),
             Retention { ms: Some(ms), .. } => {
@@ -153,7 +155,8 @@ fn retention_of(configs: &BTreeMap<String, String>) -> Retention {
     Retention::from_configs(policy, number("retention.ms"), number("retention.bytes"))
 }
 
-/// The message has nothing that changes while the copy's start stays, or an acceptance would be out of date at once.
+/// The warning about a copy that starts at `start`. Its message has nothing that changes while that
+/// start stays, or an acceptance would be out of date at once.
 fn warning(
     partition: &TopicPartition,
     start: i64,

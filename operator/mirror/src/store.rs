@@ -1,8 +1,12 @@
-//! A link's state topic on the target, and the reading and writing of small compacted topics in general.
+//! A link's state topic on the target, and the reading and writing of small compacted topics in
+//! general.
 //!
-//! Keys are text, and values are JSON with a version. A worker that has lost its place in the group may still write, so
-//! the highest version of a key counts, not the last record. A version starts with the offset of the record with which
-//! its writer began the generation: its claim, whose key has the writer's rank.
+//! Keys are text, and values are JSON with a version. A worker that has lost its place in the group
+//! may still write, so the highest version of a key counts, not the last record. Otherwise a late
+//! write could take a partition's progress back.
+//!
+//! A worker begins each generation by writing a *claim*, a record whose key has its rank. Its
+//! versions start with the offset of that claim, so they are above those of every earlier writer.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI64, AtomicU32, Ordering};
@@ -23,7 +27,8 @@ pub(crate) const REPORT_PREFIX: &str = "report/";
 const CLAIM: &str = "claim";
 /// How often, and at what interval, a new writer reads again to get past the transactions before its claim.
 const COMPLETION_WAIT: (u32, Duration) = (100, Duration::from_millis(50));
-/// More workers than a link can have.
+/// An upper bound for the number of workers, so that a malformed claim cannot make a worker fence
+/// ids without end.
 const WORKERS_MAX: u32 = 1024;
 
 /// A key and a value, which is empty in a tombstone.
@@ -33,16 +38,16 @@ pub(crate) fn first_partition(topic: &str) -> TopicPartition {
     TopicPartition::new(topic, PartitionIndex(0))
 }
 
-/// What a cluster gives a new topic.
+/// The defaults that a cluster gives a new topic.
 pub(crate) struct Defaults {
     replication_factor: Option<i16>,
     brokers: usize,
-    /// Empty if the cluster does not report them.
+    /// The default configs; empty if the cluster does not report them.
     pub(crate) configs: BTreeMap<String, Option<String>>,
 }
 
 impl Defaults {
-    /// `name` is a topic that does not exist yet.
+    /// Finds the defaults by validating the creation of `name`, a topic that does not exist yet.
     pub(crate) async fn describe<E: Env>(client: &Client<E>, name: &str) -> Self {
         let probe = CreateTopic { name: name.to_owned(), ..Default::default() };
         let probed = client.preview_topic(probe).await;
@@ -173,24 +178,26 @@ pub(crate) struct Store<E: Env> {
     client: Client<E>,
     partition: TopicPartition,
     rank: Rank,
+    /// The offset of this writer's claim.
     claim: i64,
-    /// The most workers that any claim has named.
+    /// The largest number of workers that any claim has stated.
     workers_max: AtomicU32,
     /// No claim between this writer's and this offset conflicts with it.
     uncontested_until: tokio::sync::Mutex<Offset>,
     writes: AtomicI64,
     position: tokio::sync::Mutex<Offset>,
     entries: Mutex<BTreeMap<String, (Version, Bytes)>>,
-    /// Records that count already, and that the next write stores first.
+    /// Records that already count in memory, and that the next write stores first.
     staged: Mutex<Vec<Pair>>,
 }
 
 impl<E: Env> Store<E> {
-    /// Reads the topic as a writer whose records supersede those of all earlier writers.
-    /// What it has read counts only after [`Store::complete`].
+    /// Writes a claim and reads the topic, as a writer whose records supersede those of all earlier
+    /// writers. What it has read counts only after [`Store::complete`].
     pub(crate) async fn claim(client: &Client<E>, link: &str, rank: Rank) -> Result<Self, ClientError> {
         let partition = first_partition(&state_topic(link));
-        // With a key for each rank, compaction replaces a claim only by one to the same partitions.
+        // With a key for each rank and count, compaction replaces a claim only by a later one to
+        // the same partitions. A former owner therefore always finds that it is superseded.
         let key = format!("{CLAIM}/{}/{}", rank.index, rank.count);
         let claim = append(client, &partition, &[(key.into_bytes(), b"{}".to_vec())]).await?.0;
         let client = client.clone();
@@ -232,7 +239,9 @@ impl<E: Env> Store<E> {
         )))
     }
 
-    /// Whether a later writer has claimed any of this one's partitions. It reads to the end, which must be past `until`.
+    /// Whether a later writer has claimed any of this one's partitions. This reads to the end of
+    /// the topic, and fails unless that is past `until`: a new leader that serves less could hide a
+    /// claim.
     pub(crate) async fn is_superseded(&self, until: Offset) -> Result<bool, ClientError> {
         let is_peer = |(index, count)| count == self.rank.count && index != self.rank.index;
         let mut position = self.uncontested_until.lock().await;
@@ -346,6 +355,9 @@ impl<E: Env> Store<E> {
         (key.into_bytes(), serde_json::to_vec(&Stored { version, value }).unwrap_or_default())
     }
 
+    /// Stores the staged records, and then `records`. That order makes a finding durable before any
+    /// progress that passes its cause. After a crash in between, the next worker would otherwise
+    /// see neither.
     pub(crate) async fn put(&self, records: &[Pair]) -> Result<(), ClientError> {
         let staged = self.staged.lock().clone();
         if !staged.is_empty() {
@@ -392,7 +404,8 @@ pub(crate) async fn read_values<E: Env, T: DeserializeOwned>(
 pub async fn read_report<E: Env>(target: &Client<E>, link: &str) -> Result<Report, ClientError> {
     let mut reports: Vec<Report> =
         read_values(target, link, |key| key.starts_with(REPORT_PREFIX.as_bytes())).await?;
-    // After a clock has stepped back, the report of a rank that no longer exists has the latest time.
+    // The generation decides which reports are current, and not their time. After a clock has
+    // stepped back, the report of a rank that no longer exists would have the latest time.
     let generation = reports.last().map(|report| report.generation);
     reports.retain(|report| Some(report.generation) == generation);
     Ok(Report { link: link.to_owned(), ..Report::merge(reports) })

@@ -1,8 +1,13 @@
 //! Makes mirror topics writable without a worker or a source.
 //!
-//! A failover changes each topic's mark twice. The first change gives the topic an owner that nothing writes as, which shuts
-//! out the workers. Its log ends are then final, and the second change stores them and removes the owner. A failback later
-//! truncates the former source to those ends. Anyone can finish a failover that was interrupted between the two.
+//! A failover changes each topic's mark twice. The first change gives the topic an owner that
+//! nothing writes as, which shuts out the workers. Its log ends are then final, and the second
+//! change stores them and removes the owner. A failback later truncates the former source to those
+//! ends.
+//!
+//! With a single change, the ends would have to be read before it, when a worker can still append,
+//! or after it, when producers can. Any caller can finish a failover that was interrupted between
+//! the two changes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,13 +22,14 @@ use crate::mark::{DIVERGED_SUFFIX, Info, STOPPING_SUFFIX, Stage};
 
 /// How long a failover waits for a topic's final offsets. Without them, a link in the other direction copies afresh.
 const ENDS_WAIT: Duration = Duration::from_secs(3);
-/// How often, and at what interval, a leader is asked whether it has seen a change of the mark.
+/// How often, and at what interval, a leader is checked for whether it has seen a change of the
+/// mark.
 const PROPAGATION_ATTEMPTS: u32 = 40;
 const PROPAGATION_INTERVAL: Duration = Duration::from_millis(50);
 /// How often a failover starts again because a mark has changed.
 const CONFLICTS_MAX: u32 = 5;
 
-/// Sets `mark` if the topic still has the one that was read.
+/// The compare-and-set that gives a topic `mark`, if it still has the one that was read.
 pub(crate) fn change(topic: &MirrorTopic, mark: MirrorMark) -> MirrorChange {
     MirrorChange {
         name: topic.name.clone(),
@@ -91,7 +97,8 @@ pub(crate) async fn final_ends<E: Env>(
     ends.unwrap_or_else(|| Err(ClientError::NotAvailable(format!("topic {topic} was not described"))))
 }
 
-/// Waits briefly until the leaders of the topics have dropped `link`, so that a producer is not refused afterwards.
+/// Waits briefly until the leaders of the topics have dropped `link`, so that no producer is
+/// rejected afterwards.
 pub(crate) async fn wait_until_writable<E: Env>(client: &Client<E>, link: &str, topics: &[String]) {
     let metadata = client.metadata();
     let known = topics.iter().filter_map(|name| metadata.topics.get(name));
@@ -108,8 +115,9 @@ pub(crate) async fn wait_until_writable<E: Env>(client: &Client<E>, link: &str, 
     env::timeout(client.env(), PROPAGATION_INTERVAL * PROPAGATION_ATTEMPTS, wait).await;
 }
 
-/// Makes the link's mirror topics that `selects` accepts writable for good, and returns their names. It first shuts out
-/// the workers and notes the final offsets. After an error, calling it again completes the rest.
+/// Makes the link's mirror topics that `selects` accepts permanently writable, and returns their
+/// names. The workers are shut out first, and the final offsets are stored. After an error, another
+/// call completes the rest.
 pub async fn fail_over<E: Env>(
     target: &Client<E>,
     link: &str,

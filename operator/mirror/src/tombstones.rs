@@ -14,10 +14,11 @@ use crate::partition::PartitionState;
 /// What is known about the past of a copy that has records. Times are milliseconds since 1970.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct History {
-    /// When this link began the copy, or 0 if it adopted it; `None` if it is adopting it now.
+    /// When this link began the copy; 0 if it adopted the topic earlier, and `None` if it is
+    /// adopting it now.
     pub(crate) began_at_ms: Option<i64>,
     pub(crate) switched_at_ms: Option<i64>,
-    /// What an earlier worker has measured of the topic.
+    /// The topic's lag, as an earlier worker has measured it.
     pub(crate) lag: Option<KnownLag>,
     /// The timestamp of the copy's last record. Producers choose it, so it counts only if nothing else is known.
     pub(crate) last_timestamp: Option<i64>,

@@ -40,7 +40,7 @@ pub(crate) struct Discovery {
     holds: Holds,
 }
 
-/// What came of one round of discovery.
+/// The results of one round of discovery.
 pub(crate) struct Round {
     pub(crate) routes: Routes,
     /// The selected topics, by their names on the source.
@@ -49,7 +49,9 @@ pub(crate) struct Round {
     pub(crate) is_busy: bool,
 }
 
-/// Reads marks and origins after the topics, so that no copy is taken for a local topic.
+/// Reads a cluster's topics, and then its marks and origins. A copy has its mark or record from its
+/// creation on, so this order finds one for every copy. In the other order, a copy created in
+/// between would be taken for a local topic, and could be copied back to its own source.
 async fn observe<E: Env>(
     client: &Client<E>,
     cluster: &mut ClusterSnapshot,
@@ -85,7 +87,8 @@ pub(crate) async fn discover<E: Env>(
     let facts =
         Facts { config: &link.config, filters: &link.filters, mm2: link.mm2.as_ref(), source, target };
     let copies = facts.copies();
-    // What is stored matters most when the source is lost.
+    // Stored findings are reported before an unreachable source ends the round, because they matter
+    // most when the source is lost.
     if session.leads() {
         stored::report(session, &copies);
     }
@@ -216,7 +219,8 @@ pub(crate) async fn discover<E: Env>(
     Ok(Round { routes, states, is_busy })
 }
 
-/// Refuses a source topic that lacks a partition which the link has copied from, as after a restore.
+/// Rejects a source topic that lacks a partition which the link has copied from, as after a
+/// restore.
 fn with_all_partitions<E: Env>(session: &Session<'_, E>, route: Route, topic: &Topic) -> Decision {
     let count = topic.partitions.len() as i32;
     if session.store.get::<IgnoredAny>(&Progress::key(&route.copy_id, count)).is_none() {
@@ -230,7 +234,8 @@ fn with_all_partitions<E: Env>(session: &Session<'_, E>, route: Route, topic: &T
     Decision::Refuse(for_topic(Reason::SourceChanged, &topic.name, message))
 }
 
-/// Adds the link's copies whose source topics are gone to `topics`, and refuses each that is not switched.
+/// Adds the link's copies whose source topics are gone to `topics`, and rejects each that is not
+/// switched.
 fn without_source<'a>(
     facts: &Facts<'_>,
     copies: &'a [Copy],
@@ -269,7 +274,8 @@ fn without_source<'a>(
     refused
 }
 
-/// The warning about topics that are writable on the target, although the file asks to copy or to promote them.
+/// The warning about topics that are writable on the target, although the link's settings request
+/// to copy or to promote them.
 fn switched_against_spec(facts: &Facts<'_>, topics: &BTreeMap<String, TopicReport>) -> Option<Problem> {
     let names = topics.iter().filter(|(name, topic)| match facts.config.settings.state_of(name) {
         LinkState::Mirroring => matches!(topic.state, TopicState::Promoted | TopicState::FailedOver),

@@ -1,9 +1,10 @@
 //! Writes records and their source offsets in one transaction on the target, for `mirrorMaker2.exactlyOnce`.
 //!
-//! Partitions move between workers, so a transactional id alone cannot fence a partition's previous owner. The order of
-//! the state topic does. A worker writes a claim there, and reads the progress only once every transaction before that
-//! claim has ended. A transaction writes its progress there, and commits only if no claim to the worker's partitions
-//! precedes it. So the next owner sees every commit, whatever the group's coordinator has told either of them.
+//! Partitions move between workers, so a transactional id alone cannot fence a partition's previous
+//! owner. The order of the state topic does. A worker writes a claim there, and reads the progress
+//! only once every transaction before that claim has ended. A transaction writes its progress
+//! there, and commits only if no claim to the worker's partitions precedes it. So the next owner
+//! sees every commit, whatever the group's coordinator has reported to either of them.
 //!
 //! Each rank has a transactional id. Fencing it ends a dead worker's transaction before its timeout.
 
@@ -24,7 +25,7 @@ use crate::problem::{Side, cause, for_link, is_unsupported};
 use crate::route::Route;
 use crate::store::{Pair, Store, to_batches};
 
-/// The default of Kafka's producer.
+/// The transaction timeout, which is the default of Kafka's producer.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// How long writes to a partition are retried before the transaction is aborted.
 const RETRY_LIMIT: Duration = Duration::from_secs(15);
@@ -33,7 +34,7 @@ const RETRY_LIMIT: Duration = Duration::from_secs(15);
 pub(crate) struct Share {
     pub(crate) source: TopicPartition,
     pub(crate) route: Arc<Route>,
-    /// Where `progress` is stored.
+    /// The key under which `progress` is stored.
     pub(crate) key: String,
     /// The progress after the transaction, except that its map lacks `batches`.
     pub(crate) progress: Progress,
@@ -43,7 +44,7 @@ pub(crate) struct Share {
 /// A batch for the target.
 pub(crate) struct Piece {
     pub(crate) bytes: Vec<u8>,
-    /// Its records' source offsets, as first offsets and lengths.
+    /// The source offsets of the batch's records, as first offsets and lengths.
     pub(crate) runs: Vec<(i64, i64)>,
 }
 
@@ -59,8 +60,8 @@ pub(crate) enum TransactionError {
     InDoubt(ClientError),
 }
 
-/// Aborts the open transactions of this rank's predecessor and of its share of the ranks that no longer exist, and
-/// returns the rank's new producer.
+/// Aborts the open transactions of this rank's predecessor and of its share of the ranks that no
+/// longer exist, and returns the rank's new producer.
 pub(crate) async fn fence<E: Env>(
     link: &Link<E>,
     store: &Store<E>,
@@ -78,13 +79,15 @@ pub(crate) async fn fence<E: Env>(
 
 /// The transactional producer of a worker during one generation.
 pub(crate) struct Writer<E: Env> {
-    /// `None` before the first epoch, and when the current one must not be used again.
+    /// The producer of the current epoch; `None` before the first epoch, and when the current one
+    /// must not be used again.
     epoch: Option<Box<Current<E>>>,
 }
 
 struct Current<E: Env> {
     producer: TransactionalProducer,
-    /// A write's tag is the index of its share; the progress has none.
+    /// The writes of the transaction. A write's tag is the index of its share; the progress has
+    /// none.
     batches: BatchProducer<E, Option<usize>>,
 }
 
@@ -93,14 +96,15 @@ impl<E: Env> Writer<E> {
         Self { epoch: None }
     }
 
-    /// Whether it can commit; if not, it needs [`Writer::prepare`].
+    /// Whether the writer can commit. If not, it needs [`Writer::prepare`].
     pub(crate) fn is_ready(&self) -> bool {
         self.epoch.is_some()
     }
 
     /// Starts a new epoch, which aborts a transaction that has failed and rejects its delayed requests.
     pub(crate) async fn prepare(&mut self, session: &Session<'_, E>) -> Result<(), TransactionError> {
-        // Otherwise this would fence the successor.
+        // The claim is checked first, because a superseded worker that started an epoch would fence
+        // its successor.
         check_claim(session, Offset::UNKNOWN).await?;
         let producer = fence(session.link, &session.store, session.rank)
             .await
@@ -117,6 +121,11 @@ impl<E: Env> Writer<E> {
         mut shares: Vec<Share>,
     ) -> Result<Vec<Vec<Offset>>, TransactionError> {
         let target = &session.link.target;
+        assert!(!shares.is_empty(), "a transaction without progress cannot be ordered against later claims");
+
+        // The epoch is taken, and put back only after a commit. After any failure the next
+        // transaction starts a new epoch, or it could commit the batches of this one along with its
+        // own.
         let Some(mut current) = self.epoch.take() else {
             let error = ClientError::NotAvailable("the producer has no epoch".to_owned());
             return Err(aborted("begin a transaction", &error));
@@ -128,8 +137,12 @@ impl<E: Env> Writer<E> {
             shares.iter().map(|share| session.store.record(share.key.clone(), &share.progress)).collect();
         let stored_at = current.write_progress(session, &records).await?;
 
+        // The claims are checked after the progress is written. A later claim then follows that
+        // progress in the log, so its worker waits for this transaction. With the check first, a
+        // claim in between would see the old progress, and both workers would copy the same
+        // records.
         if let Err(failure) = check_claim(session, stored_at).await {
-            // The successor waits for the end of this transaction.
+            // The transaction is aborted at once, because the successor waits for its end.
             if let Err(error) = target.end_transaction(&current.producer, false).await {
                 tracing::debug!(%error, "failed to abort a transaction; the next epoch aborts it");
             }
@@ -206,7 +219,8 @@ impl<E: Env> Current<E> {
         }
 
         for (share, offsets) in shares.iter_mut().zip(&offsets).filter(|(_, offsets)| !offsets.is_empty()) {
-            // The target has put a batch where earlier records were, so it has lost those.
+            // If the target has put a batch at offsets that the map has for earlier records, it has
+            // lost those records.
             let from = offsets[0].0;
             let to = share.progress.map.end();
             if (0..to).contains(&from) {
@@ -277,7 +291,8 @@ fn concerns_transaction(error: &ClientError) -> bool {
     )
 }
 
-/// The failure for errors by target partition.
+/// Turns errors by target partition into the failure of the transaction. It blames the source's
+/// partitions, unless an error concerns the state topic or the whole transaction.
 fn blame(refused: BTreeMap<TopicPartition, ClientError>, shares: &[Share], action: &str) -> TransactionError {
     let sources: BTreeMap<TopicPartition, &TopicPartition> =
         shares.iter().map(|share| (share.route.target_of(&share.source), &share.source)).collect();

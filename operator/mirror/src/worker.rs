@@ -34,7 +34,7 @@ use membership::{SESSION_TIMEOUT, heartbeat, is_rebalance, join};
 const RETRY: Duration = Duration::from_secs(1);
 const STORE_INTERVAL: Duration = Duration::from_secs(2);
 const DISCOVERY_INTERVAL: Duration = Duration::from_secs(2);
-/// The same while topics are being created or promoted.
+/// The discovery interval while topics are being created or promoted.
 const BUSY_INTERVAL: Duration = Duration::from_millis(200);
 /// How long the end of a generation waits for writes in flight, and again for storing the progress.
 const DRAIN_LIMIT: Duration = Duration::from_secs(4);
@@ -138,7 +138,7 @@ async fn raised(flag: &mut watch::Receiver<bool>) {
 }
 
 async fn run_generations<E: Env>(link: &Link<E>, mut is_stopping: watch::Receiver<bool>) {
-    // The stored report then keeps the last known lag.
+    // A link that has failed over joins no group, so its stored report keeps the last known lag.
     if link.config.settings.state == LinkState::FailedOver {
         return raised(&mut is_stopping).await;
     }
@@ -219,8 +219,9 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
         ]);
     }
 
-    // The set polls them only when one was woken, and not whenever the copier is. They share one entry, so that they run in
-    // a fixed order: a `watch` channel wakes its receivers in a random one, which no seed of the simulator determines.
+    // `FuturesUnordered` polls the activities only when one was woken, and not whenever the copier
+    // is. They share one entry, so that they run in a fixed order: a `watch` channel wakes its
+    // receivers in a random one, which no seed of the simulator determines.
     let activities = futures::stream::FuturesUnordered::from_iter([join_all(activities)]);
     let ended = tokio::select! {
         biased;
@@ -233,12 +234,16 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
 
     if let Some(error) = ended {
         tracing::info!(%error, "the generation has ended; joining the link's group again");
-        // Only a rebalance that is still in progress waits for this worker.
+        // Only a rebalance that is still in progress waits for this worker. After any other, its
+        // partitions may have a new owner already, so its membership ends now.
         if is_rebalance(&error) && error.code() != Some(ErrorCode::RebalanceInProgress) {
             *session.member_until.lock() = Instant::default();
         }
     }
 
+    // The copier drains before the progress is stored. In the other order, the last writes would be
+    // missing from the stored progress, and in mode MirrorMaker2 the next owner would copy them
+    // again.
     draining.send_replace(true);
     env::timeout(link.env(), DRAIN_LIMIT, copying).await;
     if !matches!(env::timeout(link.env(), DRAIN_LIMIT, flush(session).boxed()).await, Some(Ok(()))) {
@@ -253,8 +258,9 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
     }
 }
 
-/// Runs the copier. Where nothing on the target rejects a former owner's batches, it is dropped with its queue before it
-/// can write after the membership has expired, as after a pause of the process.
+/// Runs the copier. In mode MirrorMaker2 without transactions, nothing on the target rejects a
+/// former owner's batches. So the copier is dropped with its queue once the membership has expired,
+/// as after a pause of the process, before it can write between the records of the new owner.
 async fn copy_while_member<E: Env>(session: &Session<'_, E>, is_draining: watch::Receiver<bool>) {
     let link = session.link;
     let mut copying = pin!(copier::run(session, is_draining));
@@ -280,7 +286,8 @@ async fn follow_topics<E: Env>(session: &Session<'_, E>) {
     let mut busy_rounds = 0;
     loop {
         let outcome = topics::discover(session, &mut discovery).await;
-        // For the time when a topic is no longer measured, as after its deletion on the source.
+        // The stored lags are kept for the time when a topic is no longer measured, as after its
+        // deletion on the source.
         if let Ok(round) = &outcome
             && link.monitor.lock().is_measured
         {
@@ -300,7 +307,8 @@ async fn follow_topics<E: Env>(session: &Session<'_, E>) {
             _ => 0,
         };
 
-        // One failure after a success may be a broker that restarts.
+        // A failure after a success is not reported at once, because it may be a broker that
+        // restarts.
         if std::mem::replace(&mut was_failing, outcome.is_err())
             || outcome.is_ok()
             || session.routes.borrow().is_none()
@@ -347,7 +355,7 @@ async fn keep_stored<E: Env>(session: &Session<'_, E>) -> ClientError {
 
         let is_lasting = std::mem::replace(&mut was_failing, outcome.is_err());
         link.monitor.set_outcome("store", if is_lasting { outcome } else { Ok(()) });
-        // A report grows with the topics.
+        // A report grows with the number of topics, so a large one is stored less often.
         let interval = STORE_INTERVAL + Duration::from_millis(4 * report.topics.len() as u64);
         link.env().sleep(if is_worth_storing { interval } else { RETRY / 4 }).await;
     }

@@ -18,13 +18,15 @@ use crate::problem::{Side, for_link, some_of};
 use crate::route::Routes;
 use crate::store::{links, read_report, read_values};
 
-/// The state record with the digests of the ACLs that the link has created or taken over.
+/// The key of the digests of the ACLs that the link has created or taken over. The link deletes no
+/// other ACLs.
 const CREATED: &str = "acls";
-/// The same of those that other links have created. Each is taken over once, because a person may create it again.
+/// The key of the digests of the ACLs that other links have created. Each is taken over only once,
+/// because a user may create it again after the link has deleted it.
 const INHERITED: &str = "acls/inherited";
-/// The same of the target's own ACLs that the source has had too.
+/// The key of the digests of the target's own ACLs that the source has had too.
 const SHARED: &str = "acls/shared";
-/// The state record with the id of the cluster that the created ACLs came from.
+/// The key of the id of the cluster that the created ACLs came from.
 const SOURCE: &str = "acls/source";
 
 type Digests = BTreeSet<u64>;
@@ -44,7 +46,7 @@ pub(super) async fn derived<E: Env>(link: &Link<E>) -> Result<DerivedAcls, (Side
     Ok(DerivedAcls { on_source, on_target })
 }
 
-/// What the links from `origin` have created on `cluster`.
+/// The digests of the ACLs that the links from `origin` have created on `cluster`.
 async fn created<E: Env>(
     cluster: &Client<E>,
     origin: &Client<E>,
@@ -63,7 +65,7 @@ async fn created<E: Env>(
             continue;
         }
 
-        // Up to release 0.2.0, only the report names the source.
+        // Up to release 0.2.0, only the report contains the source's cluster id.
         let source = match read_values(cluster, &id, |key| key == SOURCE.as_bytes()).await?.pop() {
             None => read_report(cluster, &id).await?.source_cluster_id,
             source => source,
@@ -87,7 +89,8 @@ async fn store<E: Env, T: Default + PartialEq + Serialize + DeserializeOwned>(
     session.store.put(&[session.store.record(key.to_owned(), value)]).await
 }
 
-/// Brings the target's ACLs, `present`, in line with the source's. Returns warnings about those that a person must remove.
+/// Brings the target's ACLs, `present`, in line with the source's. Returns warnings about those
+/// that a user must remove.
 pub(super) async fn copy<E: Env>(
     session: &Session<'_, E>,
     routes: &Routes,
@@ -108,12 +111,15 @@ pub(super) async fn copy<E: Env>(
     created.extend(missing.iter().map(id));
     shared.extend(requested.union(&returning).map(id));
     shared.retain(|id| present_ids.contains(id) && !created.contains(id));
+    // The digests are stored before the ACLs are created. After a crash in the other order, an ACL
+    // would look like the target's own, and would stay when the source revokes it.
     store(session, SOURCE, &link.source.metadata().cluster_id).await?;
     store(session, CREATED, &created).await?;
     store(session, INHERITED, &(&inherited | &derived.on_target)).await?;
     store(session, SHARED, &shared).await?;
 
-    // If the target refuses an ACL, permissions are still withdrawn. Only the DENYs stay, since it may replace one.
+    // If the target rejects a new ACL, stale ALLOWs are still deleted. Stale DENYs stay, because
+    // the rejected ACL may be the replacement of one.
     let creation = link.target.create_acls(&missing).await.into_iter().try_for_each(|(_, outcome)| outcome);
     let is_removable = |acl: &&Acl| creation.is_ok() || acl.permission == Permission::Allow;
     if creation.is_ok() && !missing.is_empty() {

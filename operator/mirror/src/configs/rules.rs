@@ -8,7 +8,8 @@ use model::retention::{CleanupPolicy, is_shortened};
 
 use crate::link::Link;
 
-/// Keys that depend on the cluster, or that would make the target refuse or restamp old records.
+/// Keys that depend on the cluster, or that would make the target reject old records or replace
+/// their timestamps.
 const NEVER_COPIED: [&str; 10] = [
     "follower.replication.throttled.replicas",
     "leader.replication.throttled.replicas",
@@ -98,14 +99,16 @@ pub(super) fn plan<E: Env>(
         ) {
             (Some(value), ..) => (value, false),
             (None, Some(value), Some(true)) if is_own => (value, true),
-            // The copy was created with it.
+            // Nothing is stored for this copy yet, and it has the source's value, so the link has
+            // set that value when it created the copy.
             (None, Some(value), None)
                 if is_own && applied.is_none() && current.value.as_ref() == Some(value) =>
             {
                 (value, true)
             }
             (None, Some(value), _) if !is_own && current.value.as_ref() != Some(value) => (value, true),
-            // A key that was excluded later keeps its value.
+            // The source no longer sets a key that the link has set, so the copy's value is
+            // removed. A key that was excluded since keeps its value.
             (None, _, Some(_)) if is_own && !link.filters.excludes_config(key) => {
                 changes.push(AlterConfig { name: key.clone(), op: AlterConfigOp::Delete, value: None });
                 continue;

@@ -25,7 +25,7 @@ const BACKOFF_MAX: Duration = Duration::from_secs(2);
 /// How often a partition's whole offset map is stored. The transactions in between store only its end.
 const WHOLE_INTERVAL: Duration = Duration::from_secs(2);
 
-/// What is stored of a partition's progress since it was started.
+/// The progress that transactions have stored for a partition since it was started.
 #[derive(Clone, Copy)]
 pub(super) struct Stored {
     next: i64,
@@ -34,12 +34,13 @@ pub(super) struct Stored {
 }
 
 pub(super) struct Transactions<E: Env> {
-    /// `None` while a task has it.
+    /// The transactional producer; `None` while a task is using it.
     writer: Option<Writer<E>>,
     /// The partitions of the running transaction, in the order of its shares.
     running: BTreeMap<TopicPartition, Member>,
     begin_at: Instant,
-    /// The size of a transaction, which must end well before its timeout on a slow network too.
+    /// The size limit of a transaction. It adapts to the network, so that a transaction ends well
+    /// before its timeout on a slow one too.
     pub(super) window: TransferWindow,
     /// When the running transaction began.
     began_at: Instant,
@@ -56,7 +57,7 @@ struct Member {
     stored: Stored,
 }
 
-/// What a task has done with the writer.
+/// The result of a task that has used the writer.
 pub(super) enum WriterOutcome {
     Prepared(Result<(), TransactionError>),
     Committed(Result<Vec<Vec<Offset>>, TransactionError>),
@@ -102,6 +103,11 @@ impl<E: Env> Copier<'_, E> {
         let now = self.session.link.env().now();
         let Some(transactions) = &mut self.transactions else { return };
         let Some(mut writer) = transactions.writer.take() else { return };
+        assert!(
+            transactions.running.is_empty(),
+            "a transaction begins before the result of the previous one is applied"
+        );
+
         transactions.began_at = now;
         transactions.begin_at = now + INTERVAL;
 
@@ -136,7 +142,7 @@ impl<E: Env> Copier<'_, E> {
 
             let whole = copying.stored.map(|stored| stored.whole);
             let (key, progress, whole) = match whole
-                .filter(|(_, partition)| now.saturating_since(*partition) < WHOLE_INTERVAL)
+                .filter(|(_, written_at)| now.saturating_since(*written_at) < WHOLE_INTERVAL)
             {
                 Some(whole) => {
                     (Progress::recent_key(&slot.route, partition.partition.0), progress.since(whole.0), whole)
@@ -187,6 +193,12 @@ impl<E: Env> Copier<'_, E> {
                 self.on_failed(failure, Vec::new());
             }
             WriterOutcome::Committed(Ok(offsets)) => {
+                assert_eq!(
+                    members.len(),
+                    offsets.len(),
+                    "a commit has returned the offsets of other partitions than it has written"
+                );
+
                 let time = self.session.link.env().now().saturating_since(transactions.began_at);
                 transactions.window.on_transferred(size_bytes, time / WINDOW_PERIODS);
                 self.note(Ok(()));
@@ -208,6 +220,11 @@ impl<E: Env> Copier<'_, E> {
         copying.stored = Some(member.stored);
 
         if !offsets.is_empty() {
+            debug_assert_eq!(
+                member.tags.len(),
+                offsets.len(),
+                "each committed batch must have its offset, or the offset map would be shifted"
+            );
             let target = copying.target.clone();
             let written = |(tag, offset)| (target.clone(), Ok(Acknowledged { tag, offset }));
             self.on_written(member.tags.into_iter().zip(offsets).map(written).collect());
@@ -246,7 +263,8 @@ impl<E: Env> Copier<'_, E> {
         }
     }
 
-    /// Backs off after a failure. What may be a change of coordinator is reported only if it repeats.
+    /// Records the outcome of a transaction, and backs off after a failure. A failure is reported
+    /// only if it repeats, because it may be just a change of coordinator.
     fn note(&mut self, outcome: Result<(), Problem>) {
         let (link, Some(transactions)) = (self.session.link, &mut self.transactions) else { return };
         let had_failed = transactions.failures > 0;

@@ -29,7 +29,7 @@ pub(super) type Results<T> = BTreeMap<TopicPartition, Result<T, ClientError>>;
 pub(super) struct Fingerprint {
     pub(super) offset: i64,
     pub(super) producer_id: i64,
-    /// `None` if the target has replaced it.
+    /// The record's timestamp; `None` if the target has replaced it with the append time.
     pub(super) timestamp: Option<i64>,
     contents: [Option<u64>; 2],
 }
@@ -38,8 +38,9 @@ fn contents(record: &RecordView<'_>) -> [Option<u64>; 2] {
     [record.key.map(digest_bytes), record.value.map(digest_bytes)]
 }
 
-/// Passes what each partition has at an offset to `inspect`: the least that `is_enough`, or else about 1 MiB. The result is
-/// `None` if the offset is not in the log.
+/// Fetches each partition at its offset, and passes the response to `inspect`. The fetch grows
+/// until it `is_enough`, up to about 1 MiB. A partition's result is `None` if the offset is not in
+/// its log.
 async fn probe<E: Env, T>(
     client: &Client<E>,
     isolation: IsolationLevel,
@@ -80,7 +81,8 @@ async fn probe<E: Env, T>(
     results
 }
 
-/// Whether the logs end before these offsets. A high watermark does not show that, because a new leader's lags.
+/// Whether each log ends before its offset. This fetches at the offset, because the high watermark
+/// of a new leader lags and would make an intact log look truncated.
 pub(super) async fn ends_before<E: Env>(
     client: &Client<E>,
     offsets: Vec<(TopicPartition, i64)>,
@@ -103,7 +105,8 @@ fn first_batch(fetched: &FetchedPartition) -> Option<(BatchHeader, Option<Bytes>
 fn last_in_batch(fetched: &FetchedPartition, keeps_offsets: bool) -> Option<Result<Fingerprint, i64>> {
     let (header, bytes) = first_batch(fetched)?;
     let is_stamped = !keeps_offsets && header.attributes.timestamp_type() != TimestampType::CreateTime;
-    // A marker has taken the place of a record.
+    // A transaction marker is where the offset map expects a record. Its fingerprint has no
+    // producer, so the record counts as replaced.
     if !keeps_offsets && header.attributes.is_control() && header.base_offset == fetched.first_offset {
         return Some(Ok(Fingerprint {
             offset: header.base_offset.0,
@@ -130,7 +133,8 @@ fn last_in_batch(fetched: &FetchedPartition, keeps_offsets: bool) -> Option<Resu
     Some(last.ok_or(header.base_offset.min(fetched.first_offset).0 - 1))
 }
 
-/// The records of copies at these offsets. Where offsets are kept, it is the last committed one up to there.
+/// The fingerprints of the copies' records at these offsets. Where offsets are kept, each is that
+/// of the last committed record up to its offset.
 pub(super) async fn fingerprints<E: Env>(
     target: &Client<E>,
     mut offsets: Vec<(TopicPartition, i64)>,
@@ -161,8 +165,9 @@ pub(super) async fn fingerprints<E: Env>(
     results
 }
 
-/// Compares each record, which has its source offset, with the source's. No other record may follow it before the offset
-/// beside it. The result is `None` if the source does not serve that offset yet.
+/// Compares copied records with the source's. `last` has each partition's record, with its source
+/// offset, and the offset before which the source must have no further record. A result is `None`
+/// if the source does not serve that record yet.
 pub(super) async fn compare<E: Env>(
     source: &Client<E>,
     last: &BTreeMap<TopicPartition, (Fingerprint, i64)>,
@@ -185,7 +190,8 @@ pub(super) async fn compare<E: Env>(
         .collect()
 }
 
-/// Of partitions with the same offsets on both clusters: those whose last committed record before an offset differs.
+/// The partitions whose last committed record before their offset in `ends` differs between the
+/// clusters. Both clusters must have the same offsets.
 pub(crate) async fn differing<E: Env>(
     source: &Client<E>,
     target: &Client<E>,
@@ -225,7 +231,8 @@ fn compare_one(fetched: &FetchedPartition, copied: &Fingerprint, next: i64) -> O
         return Some(Comparison::Differs(copied.offset));
     }
 
-    // Compaction may have removed the record.
+    // Without a record at the offset, the result stays unknown, because compaction may have removed
+    // it.
     let mut comparison = Comparison::Unknown;
     let is_relevant =
         |bytes: &Bytes| BatchHeader::parse(bytes).is_ok_and(|header| header.base_offset.0 < next);

@@ -1,5 +1,9 @@
-//! Turns fetched batches into those that the target gets. Aborted batches and markers are dropped, and no producer id
-//! of the source remains. A batch is opened only where the target cannot take it whole.
+//! Turns fetched batches into those that the target gets. A batch is decompressed only where the
+//! target cannot take it whole.
+//!
+//! Aborted batches and markers are dropped, and no producer id of the source remains. The target
+//! allocates producer ids by itself, so one of the source's could be taken for a local producer's,
+//! whose batches would then be rejected or dropped as duplicates.
 
 mod slice;
 
@@ -12,12 +16,15 @@ use records::{
 
 pub(super) use slice::{Conversion, Numbering, Slice};
 
-/// Produce takes one batch for each partition, so a backlog of small batches is merged: from this many in one fetch if
-/// they are uncompressed, and from this many and below this size if not.
+/// Produce takes one batch for each partition, so a backlog of small batches is merged.
+/// Uncompressed batches are merged once a fetch has this many.
 const MERGE_UNCOMPRESSED: usize = 4;
+/// The number of compressed batches in a fetch from which they are merged, and the size below which
+/// a batch counts as small.
 const MERGE_COMPRESSED: (usize, usize) = (64, 1024);
+/// The size limit of a merged batch for a near target.
 const MERGED_BYTES: usize = 512 << 10;
-/// The same for a distant target.
+/// The size limit of a merged batch for a distant target.
 const DISTANT_MERGED_BYTES: usize = 1 << 20;
 /// The size of an append, unless a batch is larger. A response can exceed what the target accepts in one request.
 const APPEND_BYTES: usize = 512 << 10;
@@ -25,9 +32,11 @@ const APPEND_BYTES: usize = 512 << 10;
 /// The network to the target, which decides the size of writes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TargetLine {
-    /// A partition can produce only five batches in each round trip, so larger ones are merged for a distant target too.
+    /// Whether the target is distant. A partition can produce only five batches in each round trip,
+    /// so larger batches are merged too for such a target.
     pub(super) is_distant: bool,
-    /// What it carries in a few seconds. Batches are not combined into a larger write.
+    /// The bytes that the network carries in a few seconds. Batches are not combined into a larger
+    /// write.
     pub(super) window_bytes: usize,
 }
 
@@ -54,9 +63,10 @@ impl TargetLine {
 /// What one write contains.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Contents {
-    /// The source offset after it.
+    /// The source offset after this write.
     pub(super) next: i64,
-    /// Its records' source offsets, as first offsets and lengths; empty where offsets are kept.
+    /// The source offsets of the write's records, as first offsets and lengths; empty where offsets
+    /// are kept.
     pub(super) runs: Vec<(i64, i64)>,
     pub(super) record_count: u64,
     pub(super) max_timestamp: Option<i64>,
@@ -93,7 +103,8 @@ pub(super) fn empty_batch(offset: i64) -> Vec<u8> {
     BatchHeader::empty_at(Offset(offset), LeaderEpoch::NONE).without_records().to_vec()
 }
 
-/// Parses a batch and checks its CRC, which is about to be replaced.
+/// Parses a batch and checks its CRC. The copy gets a new CRC, which would otherwise make corrupt
+/// bytes look valid.
 fn checked(bytes: &Bytes) -> Result<(BatchHeader, Compression), BatchError> {
     let batch = Batch::parse(bytes)?;
     batch.verify_crc()?;
@@ -122,7 +133,8 @@ pub(super) fn open(
         .map_err(unreadable)?
 }
 
-/// Appends a batch without its transactional flag. Its CRC is stale.
+/// Appends a batch without its transactional flag and leader epoch. The appended CRC is stale until
+/// the producer fields are set.
 fn append_plain(to: &mut Vec<u8>, bytes: &[u8], header: BatchHeader) {
     let transactional = BatchAttributes::new(
         Compression::None,
@@ -135,7 +147,8 @@ fn append_plain(to: &mut Vec<u8>, bytes: &[u8], header: BatchHeader) {
     to.extend_from_slice(&bytes[records::BATCH_HEADER_SIZE_BYTES..]);
 }
 
-/// Mode OffsetPreserving: writes with all batches at their own offsets, which reach `end`.
+/// Mode OffsetPreserving: adds writes of about `append_bytes` that have all batches at their own
+/// offsets, and reach `end`.
 fn keep_in_appends(
     mut batches: &[Bytes],
     mut converted: Converted,
@@ -205,10 +218,14 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
     };
     converted.failure = converted.failure.take().or_else(|| batches.iter().try_for_each(&mut add).err());
     if converted.failure.is_none() && contents.next < end {
+        // The offsets up to `end` held only markers, aborted or compacted records. The copy's log
+        // end must pass them, or it would never equal the source's, and a promotion would never
+        // finish.
         bytes.extend(empty_batch(end - 1));
         contents.next = end;
     }
 
+    debug_assert!(contents.next >= converted.next, "the end of a copy must not move back");
     converted.next = contents.next;
     converted.pieces.extend((!bytes.is_empty()).then_some((bytes, contents)));
     converted
@@ -274,7 +291,8 @@ impl Encoder {
         let headers: usize = record.headers().map(|(key, value)| key.len() + length(value) + 10).sum();
         let size_bytes = OVERHEAD + length(record.key) + length(record.value) + headers;
 
-        // Compression can add a little.
+        // The capacity leaves a margin below the limit, because compression can make a batch
+        // slightly larger.
         let capacity = self.line.merged_bytes().min((self.limit - self.limit / 8).saturating_sub(64));
         if self
             .open

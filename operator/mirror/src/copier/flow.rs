@@ -1,4 +1,4 @@
-//! The way of batches through the copier: from a fetch to the acknowledgement of their write.
+//! The path of batches through the copier: from a fetch to the acknowledgement of their write.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ use crate::findings::{Difference, Finding, finding};
 use crate::flush::progress_record;
 use crate::partition::PartitionState;
 
-/// The conversion of a smaller response is too short to measure.
+/// The smallest response whose conversion is timed. That of a smaller one is too short to measure.
 const TIMED_BYTES_MIN: usize = 512 << 10;
 
 impl<E: Env> Copier<'_, E> {
@@ -54,7 +54,10 @@ impl<E: Env> Copier<'_, E> {
                     has_new_epoch |= progress
                         .note_epoch(header.leader_epoch, header.base_offset.max(fetched.first_offset).0);
                 }
-                // The target's log end is the progress, so the epoch that belongs to it has to be stored first.
+                // Where offsets are kept, the target's log end is the progress, so batches of a new
+                // leader epoch are held until that epoch is stored. Otherwise the next worker could
+                // resume after them with an older epoch, and the source would report a truncation
+                // that has not happened.
                 (has_new_epoch && session.link.keeps_offsets())
                     .then(|| progress_record(session, &partition.route, &topic_partition, progress))
             });
@@ -82,7 +85,7 @@ impl<E: Env> Copier<'_, E> {
             self.convertible_bytes = (size_bytes as f64 / time.as_secs_f64()) as usize;
         }
         if let Some(rate) = self.bytes_per_second {
-            // The time that the fetch itself took counts, up to a burst.
+            // The time that the fetch itself took counts towards the pause, up to one burst.
             let earliest =
                 Instant::from_origin(session.link.env().now().since_origin().saturating_sub(self.burst()));
             self.fetch_at =
@@ -124,7 +127,8 @@ impl<E: Env> Copier<'_, E> {
         }
     }
 
-    /// Starts a partition again once what is queued has been written, which compares it with its source.
+    /// Starts a partition again once its queued batches are written. The start compares the copy
+    /// with its source.
     pub(super) fn restart(&mut self, partition: &TopicPartition) {
         self.fetcher.remove(partition);
         match self.copying(partition) {
@@ -133,7 +137,8 @@ impl<E: Env> Copier<'_, E> {
         }
     }
 
-    /// Notes a difference that the leaders themselves have confirmed. The next start stores it.
+    /// Raises a finding that the leaders themselves have confirmed, so that no later comparison
+    /// clears it. The next start stores it.
     fn raise(&self, partition: &TopicPartition, difference: Difference) {
         let found = Finding {
             is_final: true,
@@ -177,6 +182,8 @@ impl<E: Env> Copier<'_, E> {
             });
         }
 
+        // Each append states the log end that it expects. The target rejects it otherwise, so a
+        // partition's former and new owner cannot write a record twice.
         for (bytes, contents) in pieces {
             let offsets = link.keeps_offsets().then_some((expected_end, log_start));
             expected_end = Offset(contents.next);
@@ -207,7 +214,7 @@ impl<E: Env> Copier<'_, E> {
         TargetLine { is_distant, window_bytes: window.size_bytes() }
     }
 
-    /// A partition is not fetched while this much of it is buffered.
+    /// The buffer limit of a partition, which is not fetched while this much of it is buffered.
     fn partition_bytes(&self, partition: &TopicPartition) -> usize {
         // Writes get their size when they are queued, so a long queue would not follow the network.
         const QUEUED_WINDOWS: usize = 4;
@@ -216,6 +223,8 @@ impl<E: Env> Copier<'_, E> {
         self.buffers.partition_bytes().min(useful_bytes)
     }
 
+    /// Queues one write. Where offsets are kept, `offsets` has the log end that the copy must have
+    /// before the write, and its new log start or [`Offset::UNKNOWN`].
     pub(super) fn write(
         &mut self,
         partition: &TopicPartition,
@@ -223,6 +232,12 @@ impl<E: Env> Copier<'_, E> {
         contents: Contents,
         offsets: Option<(Offset, Offset)>,
     ) {
+        assert_eq!(
+            offsets.is_some(),
+            self.session.link.keeps_offsets(),
+            "a write to {partition} must state its offsets exactly if the link keeps them"
+        );
+
         let Some(Slot { phase: Phase::Copying(copying), .. }) = self.slots.get_mut(partition) else { return };
         if copying.writes == 0 {
             copying.written_at = self.session.link.env().now();
@@ -242,7 +257,8 @@ impl<E: Env> Copier<'_, E> {
 
     /// Releases buffered bytes, and pauses or resumes the partition by what is left.
     pub(super) fn unbuffer(&mut self, partition: &TopicPartition, size_bytes: usize) {
-        // After a failure, one fetch shows whether the target takes writes again.
+        // After a failure, only one fetch is buffered until its write shows that the target accepts
+        // records again.
         let has_failed = self.slots.get(partition).is_some_and(|slot| slot.failures > 0);
         let limit = if has_failed { 1 } else { self.partition_bytes(partition) };
         let Some(copying) = self.copying(partition) else { return };
@@ -282,7 +298,9 @@ impl<E: Env> Copier<'_, E> {
                     }
                 };
 
-            // The target has put a batch where earlier records were, so it has lost those.
+            // If the target has put this batch at offsets that the map has for earlier records, it
+            // has lost those records. The progress goes back, and the partition starts again to
+            // copy them.
             if self.copying(&topic_partition).is_some()
                 && let Some((from, to)) =
                     self.update(&topic_partition, |it| it.progress.as_mut()?.rewind(offset.0)).flatten()

@@ -1,4 +1,8 @@
 //! Reads from both clusters what decides where the copies of partitions resume.
+//!
+//! The order is the target's log ends, then the state topic, then the source's log ends. Another
+//! worker may still be copying, and each later read then covers everything that an earlier one has
+//! seen.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,7 +32,7 @@ pub(super) struct Observed {
     pub(super) known: Option<Progress>,
     /// The copy's `max.message.bytes`, where it applies.
     pub(super) batch_bytes_max: Option<i64>,
-    /// `delete.retention.ms` of a compacted source topic.
+    /// The source topic's `delete.retention.ms`, if it is compacted.
     pub(super) tombstone_ms: Option<i64>,
     /// The timestamp of the copy's last record.
     pub(super) last_timestamp: Option<i64>,
@@ -63,7 +67,8 @@ pub(super) fn found<K: Ord + std::fmt::Display, V: Clone>(
 ) -> Result<V, Problem> {
     let missing = || Err(ClientError::NotAvailable(format!("no response about {key}")));
     results.get(key).cloned().unwrap_or_else(missing).map_err(|error| match side.failed(action, &error) {
-        // A leader has not seen the mark yet, or no longer has it.
+        // A leader has not seen the topic's mark yet, or the mark has changed. Either may pass, so
+        // the start is retried.
         problem if error.code() == Some(ErrorCode::ProducerFenced) => {
             Problem { reason: Reason::TargetUnavailable, ..problem }
         }
@@ -71,14 +76,16 @@ pub(super) fn found<K: Ord + std::fmt::Display, V: Clone>(
     })
 }
 
-/// The problem of a leader that does not serve an offset that it has.
+/// The problem of a leader that has an offset but does not serve it yet, because its high watermark
+/// lags.
 pub(super) fn lagging(side: Side, partition: &TopicPartition) -> Problem {
     let error =
         ClientError::NotAvailable(format!("the leader of {partition} does not serve what was copied yet"));
     side.failed("find the log end", &error)
 }
 
-/// The result of reading one record, unless it is corrupt or the link may not read it. Those cannot be compared.
+/// The result of reading one record; `None` if it is corrupt or the link may not read it. No retry
+/// would help then, so the partition starts without the comparison.
 fn readable<V: Clone>(
     results: &Results<V>,
     partition: &TopicPartition,
@@ -111,7 +118,8 @@ fn known_progress<E: Env>(
 
     let stored = Progress::stored(&session.store, route, topic_partition.partition.0);
     let Some(mut own) = own.filter(|_| is_current) else { return stored };
-    // Transactions store their producer themselves.
+    // A transaction stores its producer id with its progress, so only the stored progress may have
+    // that id.
     stored
         .iter()
         .flat_map(|stored| &stored.producers)
@@ -153,7 +161,8 @@ pub(super) async fn observe<E: Env>(
         target_ends,
         configs(&link.target, &targets, &["cleanup.policy", "max.message.bytes", RETENTION[0], RETENTION[1]]),
     );
-    // The worker that appended stored the epoch first.
+    // The state topic is read after the target's log ends. A worker stores a leader epoch before it
+    // appends that epoch's batches, so this finds the epoch that belongs to each end.
     session.store.catch_up().await.map_err(|error| Side::Target.failed("read the state topic", &error))?;
     let known: Vec<Option<Progress>> =
         due.iter().map(|(topic_partition, route)| known_progress(session, topic_partition, route)).collect();
@@ -165,7 +174,9 @@ pub(super) async fn observe<E: Env>(
     });
     let last_records = fingerprints(&link.target, last_offsets.collect(), keeps_offsets).await;
 
-    // After the target's, so that a copy is never ahead of them merely because another worker went on.
+    // The source's ends are read after the target's. In the other order, another worker could copy
+    // more in between, and the copy would look longer than its source, as if that had been
+    // truncated.
     let (starts, ends, source_configs) = futures::join!(
         offsets(&link.source, &sources, OffsetSpec::Earliest),
         offsets(&link.source, &sources, OffsetSpec::Latest),
@@ -175,7 +186,8 @@ pub(super) async fn observe<E: Env>(
             &["cleanup.policy", "delete.retention.ms", RETENTION[0], RETENTION[1]]
         ),
     );
-    // A copy that started inside an open transaction would have only its last part.
+    // With `startFrom: Latest`, a copy starts at the last stable offset. At the high watermark it
+    // could start inside an open transaction, and would have only the last part of that.
     let from_latest = due.iter().zip(&known).filter(|((topic_partition, route), known)| {
         topic_partition.partition.0 < route.latest && (keeps_offsets || known.is_none())
     });
@@ -196,7 +208,8 @@ pub(super) async fn observe<E: Env>(
                 (record.offset, _, next) = last_surviving(known?, next)?;
             }
 
-            // Compaction may have removed a final tombstone from the copy.
+            // Compaction may have removed a final tombstone from the copy, so later records on the
+            // source are no difference.
             if is_compacted(&target_configs, &target.topic) != Some(false) {
                 next = record.offset + 1;
             }
@@ -268,7 +281,8 @@ pub(super) async fn observe<E: Env>(
                 found(&target_configs, &target.topic, (Side::Target, "describe the topic's configs"))?;
             }
 
-            // Otherwise a compacted topic would be copied without the check for missed tombstones.
+            // A failure to read the source's configs fails the start. Otherwise a compacted topic
+            // would be copied without the check for missed tombstones.
             if let Some(Err(error)) = source_configs.get(&topic_partition.topic)
                 && !error.is_denied()
             {
@@ -300,7 +314,8 @@ pub(super) async fn observe<E: Env>(
     Ok(due.iter().zip(known).map(observe_one).collect())
 }
 
-/// For each of `due`, whether the source still has what was copied from it.
+/// For each of `due`, whether the source still has what was copied from it. A partition that could
+/// not be compared does not agree.
 pub(crate) async fn agrees<E: Env>(
     session: &Session<'_, E>,
     due: &[(TopicPartition, Arc<Route>)],

@@ -9,7 +9,7 @@ use futures::stream::{self, StreamExt};
 
 use super::convert::{Conversion, Converted, Slice};
 
-/// Less than this is not worth waking a thread for.
+/// The minimum size of a job. Less is not worth waking a thread for.
 const JOB_BYTES_MIN: usize = 128 << 10;
 
 /// The slices that one thread converts, each with the index of its partition in the response.

@@ -10,7 +10,7 @@ use crate::problem::{Side, for_link};
 
 pub(super) fn fetch_problem(partition: &TopicPartition, failure: FetchFailure) -> Problem {
     match failure {
-        // The next start compares the offsets and names the range.
+        // The next start compares both logs, and reports the exact range of offsets.
         FetchFailure::OutOfRange | FetchFailure::Interrupted | FetchFailure::Truncated { .. } => for_link(
             Reason::SourceUnavailable,
             format!("the position in {partition} is outside the source's log"),

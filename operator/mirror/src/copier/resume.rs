@@ -1,4 +1,4 @@
-//! Decides where the copy of a partition resumes, or why it cannot. It makes no requests.
+//! Decides where the copy of a partition resumes, or why it cannot. This module makes no requests.
 
 use std::ops::Range;
 
@@ -21,12 +21,12 @@ pub(super) enum Comparison {
     Unknown,
 }
 
-/// A partition on both clusters.
+/// The state of one partition on both clusters.
 #[derive(Clone, Debug)]
 pub(super) struct Logs {
     pub(super) source: Range<i64>,
     pub(super) target: Range<i64>,
-    /// Where a new copy starts.
+    /// The source offset at which a new copy starts.
     pub(super) first: i64,
     pub(super) last_record: Comparison,
     pub(super) on_gap: OnGap,
@@ -34,7 +34,8 @@ pub(super) struct Logs {
     pub(super) retains_as_long: bool,
 }
 
-/// The progress to continue from with what is to be warned about, or what stops the partition.
+/// The progress to continue from, with the differences to warn about; or the difference that stops
+/// the partition.
 pub(super) type Decision = Result<(Progress, Vec<Difference>), Difference>;
 
 /// Mode OffsetPreserving: the target's log end is the progress, so a tail that it has lost is simply copied again.
@@ -129,6 +130,7 @@ pub(super) fn renumbering(
     within_source(progress, warnings, logs)
 }
 
+/// Checks the progress against the source's log, in both modes.
 fn within_source(mut progress: Progress, mut warnings: Vec<Difference>, logs: &Logs) -> Decision {
     let next = progress.next;
     let Range { start, end } = logs.source.clone();
@@ -141,7 +143,8 @@ fn within_source(mut progress: Progress, mut warnings: Vec<Difference>, logs: &L
 
     progress.completes();
     if next < start {
-        // A first copy continues as a link would that is created now.
+        // A copy that has never been complete skips the deleted records even with `onGap: Stop`. A
+        // link that is created now would start after them too.
         if logs.on_gap == OnGap::Stop && progress.first_end.is_none() {
             return Err(Difference::RecordsLost(next, start));
         }
@@ -155,8 +158,10 @@ fn within_source(mut progress: Progress, mut warnings: Vec<Difference>, logs: &L
     Ok((progress, warnings))
 }
 
-/// Whether a stored problem is over, although the logs alone would let the copy resume at `next`. That takes a person's
-/// decision, or proof that the problem came from a leader that was out of date or from a restore that was undone.
+/// Whether a stored problem is over, although the logs alone would let the copy resume at `next`.
+/// That takes a user's decision, or proof that the problem came from a leader that was out of date
+/// or from a restore that was undone. The logs alone are not enough: a truncated source that has
+/// grown again looks intact, with other records at the same offsets.
 pub(super) fn is_resolved(problem: &Finding, next: i64, logs: &Logs) -> bool {
     let (from, to) = problem.offsets;
     let is_equal = logs.last_record == Comparison::Equal && !problem.is_final;

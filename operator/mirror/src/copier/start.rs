@@ -32,11 +32,12 @@ pub(super) struct Started {
     pub(super) target_end: i64,
     pub(super) producer: Option<IdempotentProducer>,
     pub(super) batch_bytes_max: usize,
-    /// The log starts of the copy and of the source, if the copy's follows.
+    /// The log start offsets of the copy and of the source, if the copy's follows the source's.
     pub(super) log_starts: Option<(i64, i64)>,
     pub(super) keeps_history: bool,
     pub(super) tombstone_ms: Option<i64>,
-    /// The past of a compacted copy that has records.
+    /// What is known about the past of a compacted copy that has records, for the check of its
+    /// tombstones.
     pub(super) history: Option<History>,
 }
 
@@ -110,8 +111,10 @@ async fn try_start<E: Env>(
         }
 
         producer.iter().for_each(|producer| progress.note_producer(producer.id().0));
-        // Without it, a restart would choose another start and not notice what it has missed. With transactions the
-        // first one stores it: this write would not be fenced, and compaction keeps the last record of a key.
+        // The progress is stored before the first write. Otherwise a restart would choose another
+        // start, and not notice the records that it has missed. With transactions, the first
+        // transaction stores it instead: a write from here would not be fenced, and compaction
+        // could keep it in place of a successor's progress.
         let is_stored =
             link.keeps_offsets() && known.is_some_and(|known| known.exact_from == progress.exact_from);
         if writes(route) && !is_stored {
@@ -130,7 +133,8 @@ async fn try_start<E: Env>(
         }
 
         Ok(Started {
-            // A broker may forget the epochs of the records that it has deleted.
+            // No epoch is sent at the source's log start, because a broker may forget the epochs of
+            // the records that it has deleted.
             epoch: if progress.next > logs.source.start {
                 progress.epoch_before(progress.next)
             } else {
@@ -163,7 +167,9 @@ fn skipped_offsets(decision: &Decision) -> Option<(i64, i64)> {
     }
 }
 
-/// Replaces the decisions that take a log for truncated, if only its high watermark is low.
+/// Checks each decision that takes a log for truncated, and replaces it by a retriable problem if
+/// only the high watermark is low. That is normal after a change of leader, and must not stop the
+/// partition or make it copy records again.
 async fn confirm_truncations<E: Env>(
     session: &Session<'_, E>,
     side: Side,
@@ -218,7 +224,8 @@ fn apply<E: Env>(
         Ok(resumed) => resumed,
         Err(difference) => {
             let new = finding(mode, partition, difference);
-            // A gap grows. The first sight of a truncation is the most exact.
+            // A stored gap is replaced, because it grows as the source deletes more. A stored
+            // truncation is kept, because its offsets were most exact when it was first found.
             match stored.iter().find(|known| known.reason != Reason::RecordsLost) {
                 Some(known) => return Err(known.reported(&partition.topic)),
                 None => raise(difference),

@@ -13,7 +13,8 @@ use env::Env;
 use model::{Offset, ProducerId, TopicPartition};
 use records::{BatchHeader, Batches};
 
-/// A log can only be fetched forwards, so it is read in windows. The first has this many offsets, and each next twice as many.
+/// A log can only be fetched forwards, so it is read backwards in windows. The first window has
+/// this many offsets, and each further one twice as many.
 const WINDOW_OFFSETS_MIN: i64 = 1 << 10;
 const WINDOW_OFFSETS_MAX: i64 = 1 << 16;
 
@@ -52,7 +53,7 @@ pub(super) async fn at_or_before<E: Env>(
     Ok(Some(search.boundary))
 }
 
-/// What the batches that have been passed say about the boundary.
+/// The state of the backward search, after the batches that it has passed.
 struct Search {
     boundary: Offset,
     /// For each producer, the marker of its transaction that may have earlier batches.
@@ -64,7 +65,7 @@ impl Search {
         Self { boundary: limit, markers: BTreeMap::new() }
     }
 
-    /// Takes in the batch that precedes those passed so far.
+    /// Passes the batch that precedes those passed so far.
     fn pass(&mut self, header: &BatchHeader) {
         // The last offset that must stay or go together with this batch.
         let mut reach = header.last_offset();

@@ -82,7 +82,8 @@ async fn lower_group<E: Env>(
     for (partition, commit) in current {
         let Some(&limit) = limits.get(&partition) else { continue };
 
-        // A share group may have finished records beyond the limit, wherever it starts. Setting its offset forgets them.
+        // A share group is always set, even at a lower offset. It may have finished records beyond
+        // the limit, and setting its offset forgets them.
         if commit.offset > limit || kind == OffsetKind::Share {
             let offset = commit.offset.min(limit);
             commits.insert(partition, OffsetCommit { offset, leader_epoch: LeaderEpoch::NONE, ..commit });

@@ -107,7 +107,9 @@ pub(super) async fn truncations<E: Env>(
         } else if log.common_end < log.offsets.start {
             Remedy::CopyAfresh { cause: NO_COMMON_RECORD }
         } else if is_compacted {
-            // Each replica compacts by itself, and an interrupted pass leaves no trace of how far it has looked.
+            // Compaction may have removed a record in favour of a diverged one, so a truncation
+            // could leave its key without a value. No offset is known to be safe: each replica
+            // compacts by itself, and an interrupted pass leaves no trace of how far it has read.
             Remedy::CopyAfresh { cause: COMPACTED }
         } else {
             remedy_at_boundary(&link.target, &log).await?
@@ -131,7 +133,7 @@ async fn check_final<E: Env>(link: &Link<E>, topic: &str, ends: &[Offset]) -> Re
         }
     }
 
-    // Name the transaction that is still open, if there is one.
+    // The error describes the transaction that is still open, if there is one.
     let positions = partitions.into_iter().zip(ends.iter().map(|end| (end.0, end.0))).collect();
     if let Some(open) = held_back(&link.target, &positions).await.pop() {
         return Err(Problem { message: format!("on the target, {}", open.message), ..open });
@@ -173,7 +175,8 @@ fn in_partition_order(side: Side, offsets: Offsets) -> Result<Vec<Offset>, Probl
     offsets.map_err(|error| side.failed("list offsets", &error))
 }
 
-/// An unknown policy counts as compaction.
+/// Whether a topic is compacted. An unknown policy counts as compaction, because a fresh copy is
+/// correct in either case.
 async fn is_compacted<E: Env>(client: &Client<E>, side: Side, topic: &str) -> Result<bool, Problem> {
     let resources = [ConfigResource::topic(topic)];
     let keys = ["cleanup.policy".to_owned()];

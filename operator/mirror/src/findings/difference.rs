@@ -9,16 +9,22 @@ use super::{Finding, recovery_advice};
 /// How a copy differs from its source, with the first offset and the one after the last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Difference {
+    /// The source has lost these offsets, which were already copied.
     SourceTruncated(i64, i64),
-    /// The two have other records at this source offset, and possibly before it.
+    /// The source and the copy have different records at the first of these source offsets, and
+    /// possibly before it.
     RecordDiffers(i64, i64),
+    /// The source has deleted these offsets before they were copied, and the partition stops.
     RecordsLost(i64, i64),
+    /// The source has deleted these offsets before they were copied, and the copy continues after
+    /// them.
     RecordsSkipped(i64, i64),
     /// The source has deleted one offset after MirrorMaker 2's last record, which is a marker if that was transactional.
     MarkerExpired(i64),
-    /// In the copy's offsets.
+    /// The copy has lost these offsets of its own, and their records cannot be copied again in
+    /// their place.
     TargetTruncated(i64, i64),
-    /// In the copy's offsets.
+    /// The copy has lost these offsets of its own, and their records are copied again.
     CopiedAgain(i64, i64),
 }
 

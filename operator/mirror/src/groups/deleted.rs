@@ -19,7 +19,8 @@ use crate::route::Route;
 /// For each group, partitions of the source.
 pub(super) type Partitions = BTreeMap<String, BTreeSet<TopicPartition>>;
 
-/// The offsets that the link has copied and the source no longer has. `present` are those of the groups that it listed.
+/// The offsets that the link has copied and the source no longer has. `present` has the offsets of
+/// the groups that the source has listed.
 pub(super) async fn find<E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
@@ -45,14 +46,16 @@ pub(super) async fn find<E: Env>(
         }
     }
 
-    // A list also lacks a group whose coordinator is moving, or that the link may no longer describe.
+    // Each group is requested by name, because ListGroups also omits a group whose coordinator is
+    // moving, or that the link may no longer describe.
     for (group, partitions) in &mut gone {
         let offsets =
             positions_of(&link.source, kind, group, &|partition| partitions.contains(partition)).await;
         partitions.retain(|partition| offsets.as_ref().is_ok_and(|offsets| !offsets.contains_key(partition)));
     }
 
-    // An answer also lacks the topics that were just deleted, or that the link may no longer describe.
+    // The topics are checked too, because OffsetFetch also omits those that were just deleted, or
+    // that the link may no longer describe.
     let names = BTreeSet::from_iter(gone.values().flatten().map(|partition| partition.topic.clone()));
     if !names.is_empty() {
         for (name, topic) in link.source.describe_topics(&Vec::from_iter(names)).await {
@@ -100,7 +103,8 @@ pub(super) async fn remove<E: Env>(
     }
 }
 
-/// `gone` are partitions of the source. A group that consumers on the target have used keeps its offsets.
+/// Deletes one group's copied offsets for the source partitions `gone`. A group that consumers on
+/// the target have used keeps its offsets.
 async fn remove_of_group<E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
@@ -148,10 +152,11 @@ async fn remove_of_group<E: Env>(
     session.store.remove(keys.into_values().collect()).await
 }
 
-/// The state's key for each partition of the target.
+/// The key in the state topic for each partition of the target.
 type Keys = BTreeMap<TopicPartition, String>;
 
-/// A share group deletes only whole topics, so `keys` has all their partitions, also those of other workers.
+/// Deletes a share group's copied offsets, and returns whether it did. A share group deletes only
+/// whole topics, so `keys` has all their partitions, also those of other workers.
 async fn delete_shared<E: Env>(
     session: &Session<'_, E>,
     group: &str,
@@ -184,7 +189,8 @@ async fn delete_shared<E: Env>(
     outcomes.into_iter().try_for_each(|(_, outcome)| outcome).map(|()| true)
 }
 
-/// Returns whether it has deleted offsets.
+/// Deletes a consumer group's copied offsets if all are still as the link has committed them.
+/// Returns whether it did.
 async fn delete_committed<E: Env>(
     session: &Session<'_, E>,
     group: &str,

@@ -32,11 +32,13 @@ async fn first_local<E: Env>(
                 )
                 .await;
                 let start = start.into_values().next().unwrap_or(Err(error))?;
-                // Otherwise the copy has lost the range.
+                // The search continues at the log start. If that is not after `from`, the copy has
+                // lost the range, and nothing is left to search.
                 from = if start > from { start } else { to };
                 continue;
             }
-            // Such a link cannot commit offsets in the copy either.
+            // A link that may not read the copy cannot commit offsets in it either, so no limit is
+            // needed.
             Err(error) if error.is_denied() => return Ok(None),
             fetched => fetched?,
         };
@@ -62,7 +64,8 @@ async fn first_local<E: Env>(
     Ok(None)
 }
 
-/// Searches one range of a copy, and returns whether that is done.
+/// Searches one range of a copy for other producers' records, and raises a finding for the first.
+/// Returns whether the search is complete.
 pub(super) async fn search<E: Env>(
     session: &Session<'_, E>,
     route: &Route,
@@ -130,8 +133,9 @@ pub(super) async fn search_gaps<E: Env>(session: &Session<'_, E>) {
     }
 }
 
-/// The first of the other producers' records with which the mapped part of a stopped partition's copy ends. They can have
-/// taken the offsets of records that it has lost.
+/// For a stopped partition: the first of the other producers' records with which the mapped part of
+/// the copy ends. Those records may have taken the offsets of copied records that the target has
+/// lost, so a group must not be placed after them.
 pub(super) async fn limit_of_stopped<E: Env>(
     session: &Session<'_, E>,
     route: &Route,
@@ -146,7 +150,8 @@ pub(super) async fn limit_of_stopped<E: Env>(
     loop {
         let from = end.saturating_sub(length).max(log.start);
         match first_local(&session.link.target, &target, (from, end), &progress.producers).await.ok()? {
-            // One offset may be a marker.
+            // The other producers' records reach the start of the window, except perhaps for one
+            // marker, so they may begin earlier.
             Some(offset) if offset <= from + 1 && from > log.start => length = length.saturating_mul(4),
             found => return found,
         }

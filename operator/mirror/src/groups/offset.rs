@@ -1,4 +1,4 @@
-//! Decides a group's offset in one partition of a copy. It makes no requests.
+//! Decides a group's offset in one partition of a copy. This module makes no requests.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -30,7 +30,8 @@ pub(super) struct Translation {
 }
 
 impl Translation {
-    /// `mapped` has the offset that the copy's map gives. It is kept within `log`, and at or before `limit`.
+    /// Derives the new offset from `mapped`, which has the one that the copy's map gives. The
+    /// result is within `log`, and at or before `limit` unless the log starts later.
     pub(super) fn new(
         mapped: Copied,
         previous: Option<Copied>,
@@ -38,7 +39,8 @@ impl Translation {
         limit: Option<i64>,
     ) -> Self {
         let Copied(source, mut target, rewinds) = mapped;
-        // A map that has forgotten runs must not take a checkpoint back.
+        // A map that has forgotten runs gives a lower offset than before. That must not rewind a
+        // group that has not gone back on the source.
         if let Some(Copied(_, earlier, _)) = previous.filter(|it| it.0 <= source && it.2 == rewinds) {
             target = target.max(earlier);
         }
@@ -46,12 +48,14 @@ impl Translation {
         Self { new: Copied(source, target, rewinds), previous }
     }
 
-    /// Whether it goes back, because the group was reset on the source or the copy has lost records.
+    /// Whether the offset goes back, because the group was reset on the source or the copy has lost
+    /// records.
     pub(super) fn is_rewind(&self) -> bool {
         self.previous.is_some_and(|previous| self.new.1 < previous.1)
     }
 
-    /// An offset on the target is rewound only if no consumer there has moved it beyond the one that was copied.
+    /// Whether the new offset is to replace the group's `current` one on the target. An offset is
+    /// rewound only if no consumer there has moved it beyond the one that was copied.
     pub(super) fn replaces(&self, current: Option<i64>) -> bool {
         let Some(current) = current else { return true };
         let is_own = self.previous.is_some_and(|previous| current <= previous.1);
@@ -59,7 +63,8 @@ impl Translation {
     }
 }
 
-/// For each topic, a digest of the group's offsets in it. The results are stored, so it must not change.
+/// For each topic, a digest of the group's offsets in it. The digests are stored, so the
+/// computation must not change.
 pub(super) fn digests(
     group: &str,
     offsets: &BTreeMap<TopicPartition, OffsetCommit>,

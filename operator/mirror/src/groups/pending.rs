@@ -1,7 +1,8 @@
 //! Finds the groups that may have offsets in an open transaction.
 //!
-//! OffsetFetch shows a group's first offset in a partition as pending only to a caller who names that partition. Naming
-//! all partitions for all groups takes too long while neither cluster accepts writes.
+//! OffsetFetch shows a group's first offset in a partition as pending only if the request lists
+//! that partition. Listing all partitions for all groups would take too long while neither cluster
+//! accepts writes.
 
 use api::mirror_worker::OFFSETS_TOPIC;
 use client::{Client, OffsetSpec};
@@ -24,6 +25,8 @@ impl Pending {
             return Self::default();
         };
         let all = partitions(OFFSETS_TOPIC, topic.partitions.len());
+        // The ends are read first. A stable offset that has reached its end then proves that every
+        // transaction before that end is complete, even if groups keep committing.
         let ends = offsets(source, &all, OffsetSpec::Latest).await;
         let stable = stable_offsets(source, &all).await;
         let is_stable = |partition| matches!((ends.get(partition), stable.get(partition)), (Some(Ok(end)), Some(Ok(stable))) if stable >= end);

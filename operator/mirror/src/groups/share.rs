@@ -1,4 +1,5 @@
-//! What share groups need besides the copying of offsets: their configs, and warnings where a cluster refuses them.
+//! What share groups need besides the copying of offsets: their configs, and warnings where a
+//! cluster rejects them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,7 +15,8 @@ use crate::link::Session;
 use crate::problem::{Side, cause, for_link, is_unsupported, some_of};
 use crate::route::Route;
 
-/// Followed by a group's id, the key of its configs as they were last copied.
+/// The prefix of the keys that store each group's configs as they were last copied. The group id
+/// follows.
 const CONFIGS_PREFIX: &str = "share-configs/";
 
 const QUEUE_PREFIX: &str = "errors.deadletterqueue.";
@@ -22,14 +24,17 @@ const QUEUE_TOPIC: &str = "errors.deadletterqueue.topic.name";
 
 type Configs = BTreeMap<String, String>;
 
-/// Refusals that only an administrator can end. They are warnings, so that they hold up nothing else.
+/// The rejections that only an administrator can end. They are reported as warnings, so that they
+/// hold up nothing else.
 ///
-/// The key is what is not copied, with the remedy. The value is the first error, with the affected groups.
+/// The key is what is not copied, with the remedy. The value is the first error, with the affected
+/// groups.
 #[derive(Default)]
 pub(super) struct LeftOut(BTreeMap<(&'static str, &'static str), (String, BTreeSet<String>)>);
 
 impl LeftOut {
-    /// Notes a failed request for start offsets, and returns `false` if it is not such a refusal.
+    /// Notes a failed request for start offsets. Returns `false` if the error is not one that needs
+    /// an administrator.
     pub(super) fn note_offsets(&mut self, group: &str, side: Side, error: &ClientError) -> bool {
         let remedy = match side {
             Side::Source if is_unsupported(error) => "enable share.version 1 on the source",
@@ -166,7 +171,8 @@ pub(super) async fn copy_configs<E: Env>(
         .extend(stored.err().map(|error| failure(Side::Target, "write to the state topic", &error)));
 }
 
-/// A group's dead-letter topic, unless the target has it under the same name. Naming a missing one would block the group.
+/// A group's dead-letter topic, unless the target has it under the same name. The config must not
+/// be copied then, because a missing dead-letter topic would block the group.
 fn uncopied_queue<'a>(
     desired: &'a Configs,
     copied: &Configs,
@@ -227,7 +233,8 @@ async fn require_queue_feature<E: Env>(session: &Session<'_, E>, groups: &[Strin
     }
 }
 
-/// Changes one config at a time, so that a value that the target refuses holds up no other. Returns what is copied now.
+/// Changes one config at a time, so that a value that the target rejects holds up no other. Returns
+/// the configs that are copied now.
 async fn alter<E: Env>(
     session: &Session<'_, E>,
     group: &ConfigResource,

@@ -1,4 +1,5 @@
-//! Gathers what decides the groups' offsets in the copies; `offset` decides.
+//! Gathers the offset maps, log ranges and limits that decide the groups' offsets in the copies.
+//! `offset` makes the decision.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -27,7 +28,9 @@ async fn logs<E: Env>(
     let link = session.link;
     let starts = lag::offsets(&link.target, copies, OffsetSpec::Earliest).await;
     let ends = if link.keeps_offsets() {
-        // Only while the topic is a mirror does its log end say what was copied.
+        // This request fails once the topic is no longer the link's copy. After a switch, the log
+        // end would include new records, and a group could be placed past some that it has not
+        // read.
         link.target
             .mirror_end_offsets(link.id(), copies)
             .await
@@ -48,7 +51,8 @@ async fn logs<E: Env>(
     logs
 }
 
-/// Share groups have their own keys, which a worker of an earlier release ignores.
+/// The prefix of the keys of share groups. They have their own, which a worker of an earlier
+/// release ignores.
 pub(super) const SHARE_PREFIX: &str = "share-group/";
 
 pub(super) fn key_prefix(kind: OffsetKind, route: &Route) -> String {
@@ -60,8 +64,9 @@ pub(super) fn key(kind: OffsetKind, route: &Route, partition: &TopicPartition, g
     format!("{}{}/{group}", key_prefix(kind, route), partition.partition)
 }
 
-/// A group's offsets on the target in the topics where it has not moved since they were the source of a promotion. Those
-/// count as copied, so that a reset after the promotion reaches them.
+/// The group's offsets on the target, in the topics where they have not changed since the target
+/// was the source of a promotion. These offsets count as copied, so that a reset after the
+/// promotion reaches them.
 async fn unmoved<E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,
@@ -101,7 +106,9 @@ pub(super) async fn translate<'a, E: Env>(
     let sources: BTreeSet<&TopicPartition> =
         committed.iter().flat_map(|(_, offsets)| offsets.keys()).collect();
 
-    // Before the logs' ends, which then cover them.
+    // The progress is read before the copies' log ends, so that the ends cover every mapped record.
+    // In the other order, a translation could be beyond the end that was read, and would be lowered
+    // to it.
     let progress_of = |topic_partition: &&TopicPartition| {
         let state = link.monitor.lock();
         let route = routes.get(&topic_partition.topic).filter(|_| !link.keeps_offsets())?;

@@ -13,6 +13,7 @@ use crate::link::Session;
 use crate::link::caches::Comparisons;
 use crate::route::Route;
 
+/// Whether the source's offsets in one partition may be copied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Trust {
     Trusted,
@@ -22,8 +23,9 @@ pub(super) enum Trust {
     Stopped,
 }
 
-/// Assesses offsets that were fetched before this call. A log changes only with a restart or a new leader, so only
-/// those cause requests.
+/// Decides the trust in offsets that were fetched before this call. A log can lose records only
+/// with a restart or a new leader, so a partition is compared again only after a new connection or
+/// leader epoch.
 pub(super) async fn assess<E: Env>(
     comparisons: &mut Comparisons,
     session: &Session<'_, E>,
@@ -44,7 +46,8 @@ pub(super) async fn assess<E: Env>(
         partitions.iter().filter_map(|partition| Some((*partition, routes.get(&partition.topic)?)))
     {
         let problems = session.findings(&route.copy_id).problems(partition.partition.0);
-        // Where offsets are kept, those before a gap still mean the same.
+        // Where offsets are kept, a gap does not stop the groups: the offsets before it still refer
+        // to the same records.
         if problems.iter().any(|problem| problem.reason != Reason::RecordsLost || !link.keeps_offsets()) {
             trust.insert(partition.clone(), Trust::Stopped);
         } else if comparisons.contains_key(partition) {

@@ -26,7 +26,8 @@ pub(super) struct Position {
     history: Option<Box<Progress>>,
 }
 
-/// `earlier` are those of the previous round.
+/// The current position of each partition that is started and has no problem. `earlier` has the
+/// positions of the previous round.
 pub(super) fn positions<E: Env>(
     session: &Session<'_, E>,
     earlier: &BTreeMap<TopicPartition, Position>,
@@ -40,7 +41,8 @@ pub(super) fn positions<E: Env>(
         } else if earlier.get(topic_partition).is_some_and(|it| it.next == progress.next)
             && progress.map.last_marker().is_some()
         {
-            // A transaction's marker is written after its commit.
+            // A transaction's marker is written after its commit, so it is expected only once the
+            // progress has stood for a round.
             progress.map.end()
         } else {
             progress.map.last_record().map_or(0, |(_, last)| last + 1)

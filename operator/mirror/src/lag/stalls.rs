@@ -14,17 +14,18 @@ use crate::link::Link;
 use crate::partition::PartitionState;
 use crate::problem::{for_link, for_partition};
 
-/// Longer than it takes to replace a silent connection.
+/// How long a failing partition may stand still before it is reported. That is longer than it takes
+/// to replace a silent connection.
 const PATIENCE: Duration = Duration::from_secs(20);
 /// How long a partition without failures may wait for its turn while others are copied.
 const TURN_PATIENCE: Duration = Duration::from_secs(600);
 
-/// Where the copies of a worker stand.
+/// The partitions of a worker that are behind, and how long they have not advanced.
 #[derive(Default)]
 pub(super) struct Stalls {
     /// For each partition that is behind: the source offset that its copy has reached, and since when it waits there.
     waiting: BTreeMap<TopicPartition, (i64, Instant)>,
-    /// When any of those last advanced.
+    /// When any waiting partition last advanced.
     advanced_at: Instant,
 }
 
@@ -43,7 +44,8 @@ impl Stalls {
         for (partition, stable_end) in stable_ends {
             let Some(&(copied, since)) = self.waiting.get(&partition) else { continue };
             if stable_end.is_ok_and(|end| end <= copied) {
-                // It waits for an open transaction, which has its own problem.
+                // The partition waits for an open transaction, which is reported as a problem of
+                // its own.
                 self.waiting.remove(&partition);
             } else if let Some(current) = state.partitions.get(&partition)
                 && current.lag.copied == Some(copied)

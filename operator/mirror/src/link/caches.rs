@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use model::{LeaderEpoch, TopicPartition};
 
-/// For each partition that was compared: the connections to the source that had been opened, and its leader epoch.
+/// For each partition that was found to agree with its source: the number of connections to the
+/// source that had been opened by then, and its leader epoch. A change of either voids the
+/// comparison.
 pub(crate) type Comparisons = BTreeMap<TopicPartition, (u64, Option<LeaderEpoch>)>;
 
 /// What a worker knows of MirrorMaker 2's topics.
@@ -20,7 +22,7 @@ pub(crate) struct Mm2State {
 #[derive(Default)]
 pub(crate) struct Peer {
     pub(crate) partitions: BTreeMap<TopicPartition, PeerProgress>,
-    /// By group and target partition.
+    /// The source and target offsets of the last checkpoint, by group and target partition.
     pub(crate) checkpoints: BTreeMap<(String, TopicPartition), (i64, i64)>,
 }
 
@@ -35,7 +37,7 @@ pub(crate) struct PeerProgress {
 pub(crate) struct Copied {
     pub(crate) partition: TopicPartition,
     pub(crate) next: i64,
-    /// The offsets of its last record on both sides.
+    /// The source and target offsets of the last copied record.
     pub(crate) last: Option<(i64, i64)>,
 }
 

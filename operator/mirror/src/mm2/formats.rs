@@ -45,7 +45,8 @@ pub(crate) fn heartbeat(source_alias: &str, target_alias: &str, time_ms: i64) ->
     (key, value)
 }
 
-/// The next offsets that a group reads on both sides; the partition is named as on the target.
+/// The checkpoint record with the next offsets that a group reads on both sides. The partition has
+/// its name on the target.
 pub(crate) fn checkpoint(
     group: &str,
     partition: &TopicPartition,
@@ -71,7 +72,8 @@ pub(crate) fn parse_checkpoint(
     Some(((get_str(&mut key)?, get_partition(&mut key)?), get_offsets(&mut value)?))
 }
 
-/// The offsets of one record on both sides; the partition is named as on the source.
+/// The offset sync record with the offsets of one record on both sides. The partition has its name
+/// on the source.
 pub(crate) fn sync(partition: &TopicPartition, (source, target): (i64, i64)) -> Pair {
     let mut key = Vec::new();
     put_partition(&mut key, partition);

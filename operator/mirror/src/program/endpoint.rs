@@ -12,7 +12,7 @@ use super::{Exit, FatalError};
 /// The value of `--http`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpAddress {
-    /// Empty for all addresses.
+    /// The host to listen on; empty for all addresses.
     host: String,
     port: u16,
 }
@@ -56,7 +56,8 @@ fn respond(request: &Request, status: &Status) -> Response {
     match request.uri().path() {
         "/status" => http::json(format!("{}\n", serde_json::json!(status.report()))),
         "/metrics" => http::metrics(process::metrics::CONTENT_TYPE, status.metrics()),
-        // Neither depends on a cluster: a restart would not help, and a rollout must finish while the source is down.
+        // Neither probe depends on a cluster: a restart would not help, and a rollout must finish
+        // while the source is down.
         "/healthz" | "/readyz" => http::probe(None),
         _ => http::text(StatusCode::NOT_FOUND, "the paths are /status, /metrics, /healthz and /readyz\n"),
     }

@@ -9,7 +9,8 @@ const BYTES_MAX: u64 = 1 << 20;
 type Contents = Result<Vec<u8>, String>;
 type Reader = fn(&Path) -> Contents;
 
-/// It holds passwords, so it has no `Debug`.
+/// The paths and contents of the files that were read. The contents include passwords, so this type
+/// has no `Debug`.
 #[derive(Clone, Default)]
 pub struct Files(Vec<(PathBuf, Reader, Contents)>);
 
@@ -21,7 +22,7 @@ impl Files {
         contents
     }
 
-    /// The same files as they are now.
+    /// Reads the same paths again, and returns their current contents.
     pub fn read_again(&self) -> Self {
         Self(self.0.iter().map(|(path, reader, _)| (path.clone(), *reader, reader(path))).collect())
     }
@@ -36,7 +37,7 @@ impl PartialEq for Files {
     }
 }
 
-/// Refuses pipes and devices, which may block and cannot be read twice.
+/// Rejects pipes and devices, which may block and cannot be read twice.
 pub fn require_regular(path: &Path) -> Result<(), String> {
     let reason = match std::fs::metadata(path) {
         Ok(metadata) if metadata.is_file() => return Ok(()),

@@ -26,7 +26,8 @@ pub struct Link {
 type FieldError = (&'static str, String);
 
 impl Link {
-    /// Adds the files that it reads to `files`. Each error is one line with file, line and field.
+    /// Loads a link, and adds the files that it reads to `files`. Each error is one line with file,
+    /// line and field.
     pub fn load(env: &Machine, path: &Path, files: &mut Files) -> Result<Self, Vec<String>> {
         let bytes = files.read(path, files::link_file).map_err(|error| vec![error])?;
         let (config, place) = ManifestFile { name: path.display().to_string(), bytes }
@@ -53,7 +54,7 @@ impl Link {
 
 struct Loader<'a> {
     env: &'a Machine,
-    /// Where relative paths start.
+    /// The directory against which relative paths are resolved.
     dir: &'a Path,
     files: &'a mut Files,
     tls: Vec<ReloadingTls>,
@@ -187,7 +188,8 @@ impl Loader<'_> {
     }
 }
 
-/// An address such as `SASL_SSL://host:port` is never contacted with less protection than it names.
+/// Checks that an address such as `SASL_SSL://host:port` is not contacted with less protection than
+/// its prefix states.
 fn check_protocols(addresses: &str, properties: &ClientProperties) -> Result<(), String> {
     for address in addresses.split([',', ' ']) {
         let listener = address.split_once("://").map_or(String::new(), |(name, _)| name.to_uppercase());

@@ -22,7 +22,7 @@ const STATISTICS: [(&str, &str, Figure<Summary>); 4] = [
     ("_avg", "average", |summary| summary.avg),
 ];
 
-/// What a page is made of.
+/// The figures that one response of `/metrics` is rendered from.
 pub struct Snapshot<'a> {
     pub report: Report,
     pub partitions: Vec<PartitionStats>,

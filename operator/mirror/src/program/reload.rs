@@ -15,7 +15,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 pub struct Reloader {
     env: Machine,
     path: PathBuf,
-    /// What the running worker was loaded from.
+    /// The files that the running worker was loaded from.
     running: Files,
     /// The contents at the previous poll.
     polled: Files,

@@ -22,12 +22,12 @@ use crate::switch::{change, wait_until_writable};
 use crate::topics::Round;
 use crate::{acls, configs, groups, starts};
 
-/// The steps of a round, and what has come of them so far.
+/// The steps of a round, and their results so far.
 pub(super) struct Actions<'a, 's, E: Env> {
     session: &'a Session<'s, E>,
     round: &'a Round,
     candidates: &'a [Candidate],
-    /// One for each candidate.
+    /// The step of each candidate, in the same order.
     steps: &'a [Step],
     /// The failures of all steps but the release.
     pub(super) problems: Vec<Problem>,
@@ -77,7 +77,8 @@ impl<'a, 's, E: Env> Actions<'a, 's, E> {
                 let mut info = candidate.info.clone();
                 info.is_promoting = step != Step::End;
                 if step != Step::Begin {
-                    // This voids the current fence, and one that a slow worker still sets.
+                    // Raising the attempt voids the current fence, and also one that a slow worker
+                    // still sets.
                     info.attempt = info.attempt.wrapping_add(1);
                 }
                 changes.push(change(&candidate.copy, info.mark(self.session.link.id())));
@@ -112,11 +113,12 @@ impl<'a, 's, E: Env> Actions<'a, 's, E> {
         self.problems.extend(altered.problems);
     }
 
-    /// Makes sources read-only, and notes in `refusals` where the source does not allow that.
+    /// Makes sources read-only, and notes in `refusals` where the source rejects that.
     pub(super) async fn raise_fences(&mut self, refusals: &mut FenceRefusals) {
         let mut due = self.taking(Step::Fence);
         if !due.is_empty() {
-            // What would fail at the release must fail while the source is still writable.
+            // The settings are copied once as a rehearsal. What would fail at the release must fail
+            // now, while the source is still writable, or both clusters would stay read-only.
             let mut rehearsal = self.copy_settings(&due, SettingsCopy::BeforeFence).await;
             rehearsal.problems.extend(starts::warnings(self.session, &routes_of(&due)));
             if !rehearsal.problems.is_empty() {
@@ -129,6 +131,11 @@ impl<'a, 's, E: Env> Actions<'a, 's, E> {
         due.extend(self.candidates.iter().filter(|candidate| {
             lacks_only_a_fence(&candidate.topic) && refusals.contains_key(&candidate.copy.name)
         }));
+
+        assert!(
+            due.iter().all(|candidate| candidate.info.is_promoting),
+            "a source is fenced before its copy's mark records the promotion"
+        );
 
         let fences: Vec<MirrorChange> = due
             .iter()
@@ -165,7 +172,11 @@ impl<'a, 's, E: Env> Actions<'a, 's, E> {
         Scope::Only(remaining.map(|(name, _)| name.clone()).collect())
     }
 
-    /// Stores the link's new scope, if any, and only then makes the drained copies writable. Returns what prevents that.
+    /// Stores the link's new scope, if any, and only then makes the drained copies writable.
+    /// Returns what prevents that.
+    ///
+    /// After a crash in the other order, the next worker would find the old scope, and could go on
+    /// to fence topics that the source has got since the promotion.
     pub(super) async fn release(&mut self, scope: Option<Scope>) -> Vec<Problem> {
         let link = self.session.link;
         if let Some(scope) = scope
@@ -179,6 +190,9 @@ impl<'a, 's, E: Env> Actions<'a, 's, E> {
             return Vec::new();
         }
 
+        // The last copy of the group offsets comes before the release. Afterwards, consumers could
+        // start on the target from older offsets, and a group with members no longer accepts copied
+        // ones.
         let mut synced = self.copy_settings(&due, SettingsCopy::BeforeRelease).await;
         if !synced.problems.is_empty() {
             return synced.problems;
@@ -257,7 +271,7 @@ fn lacks_only_a_fence(topic: &Topic) -> bool {
         && topic.health == Health::Copying
 }
 
-/// Why the source refuses a fence, if only a person can change that.
+/// Why the source rejects a fence, if only a user can change that.
 fn lasting_refusal(error: &ClientError) -> Option<&'static str> {
     if error.is_denied() {
         Some("the link lacks the right to alter the topic")

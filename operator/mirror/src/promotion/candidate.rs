@@ -1,4 +1,5 @@
-//! Finds the topics that take part in a promotion, from what the round has read of both clusters. It makes no requests.
+//! Finds the topics that take part in a promotion, from what the round has read of both clusters.
+//! This module makes no requests.
 
 use std::cell::LazyCell;
 use std::sync::Arc;
@@ -23,11 +24,11 @@ pub(super) struct Candidate {
     pub(super) info: Info,
     /// The source's topic, if it exists and the source has marks.
     pub(super) source: Option<MirrorTopic>,
-    /// `None` while the topic is not being copied.
+    /// The topic's route; `None` while it is not being copied.
     pub(super) route: Option<Arc<Route>>,
-    /// What its next step depends on.
+    /// The facts on which the next step depends.
     pub(super) topic: Topic,
-    /// Why its promotion waits for a person to stop the producers.
+    /// Why the promotion waits for a user to stop the producers.
     pub(super) fence_problem: Option<Problem>,
     /// The copy's log ends as its mark stores them, if the source is fenced.
     pub(super) ends: Option<Vec<i64>>,

@@ -1,7 +1,10 @@
-//! Finds out whether the copies of fenced topics are *drained*: whether they have the source's log ends.
+//! Finds out whether the copies of fenced topics are *drained*: whether they have the source's log
+//! ends.
 //!
-//! The source's ends are read first, from leaders that have seen the fence, so no record can follow them. Neither cluster
-//! takes writes meanwhile, so each request covers all topics.
+//! The source's ends are read first, from leaders that have seen the fence, so no record can follow
+//! them. A leader that has not seen it could still acknowledge a record after its end was read, and
+//! the promotion would lose that record. Neither cluster takes writes meanwhile, so each request
+//! covers all topics.
 
 use std::collections::BTreeMap;
 
@@ -76,7 +79,8 @@ async fn source_ends<E: Env>(link: &Link<E>, found: &Discovery, candidates: &[Ca
         if let Some(fence) = fence {
             ends.extend(all_final_ends(&link.source, fence, names).await);
         } else {
-            // These have no fence, only a person's word that their producers are stopped.
+            // These topics have no fence, only a user's confirmation that their producers are
+            // stopped.
             let topics = names.iter().filter_map(|name| found.source.metadata.topics.get(name));
             let all: Vec<TopicPartition> =
                 topics.flat_map(|topic| partitions(&topic.name, topic.partitions.len())).collect();

@@ -58,7 +58,8 @@ pub(super) fn state<E: Env>(
     }
 }
 
-/// A topic that cannot be fenced is promoted only once a person has confirmed that its producers are stopped.
+/// The state of a topic that cannot be fenced. It is promoted only once a user has confirmed that
+/// its producers are stopped.
 fn without_fence<E: Env>(link: &Link<E>, name: &str, obstacle: &str) -> Result<Fence, Problem> {
     let settings = &link.config.settings;
     if settings.are_writers_stopped(name) {

@@ -48,7 +48,8 @@ impl HoldupTimer {
         }
     }
 
-    /// Takes in a round and its known `holdups`. Returns a problem for each copy that has long been stalled without one.
+    /// Updates the timer with a round and its known `holdups`. Returns a problem for each copy that
+    /// has long been stalled without a known cause.
     pub(super) fn update(
         &mut self,
         candidates: &[Candidate],
@@ -105,7 +106,7 @@ fn stalled_copy(topic: &str) -> Problem {
     for_topic(Reason::SourceUnavailable, topic, message)
 }
 
-/// The topics that are to be promoted, and need a person first.
+/// The topics that are to be promoted, and need a user's action first.
 pub(super) fn blocking_topics<E: Env>(
     link: &Link<E>,
     round: &Round,

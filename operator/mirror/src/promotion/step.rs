@@ -1,7 +1,9 @@
-//! Decides the next step of each topic's promotion. It makes no requests.
+//! Decides the next step of each topic's promotion. This module makes no requests.
 //!
-//! A copy becomes writable only by a compare-and-set of the mark that has its fence's `attempt`. A cancellation raises
-//! that number first and lifts the fence afterwards, so both sides are never writable.
+//! A copy becomes writable only by a compare-and-set of the mark that has its fence's `attempt`. A
+//! cancellation raises that number first and lifts the fence afterwards, so both sides are never
+//! writable. In the other order, a slow worker could still release the copy after the source has
+//! become writable again.
 
 use std::time::Duration;
 
@@ -9,7 +11,8 @@ use crate::peers::Health;
 
 /// After a revert, how long a failure that may pass holds up a promotion before it is cancelled.
 pub(super) const FAILURE_LIMIT: Duration = Duration::from_secs(30);
-/// The same for an open transaction. It is Kafka's default `transaction.max.timeout.ms`.
+/// After a revert, how long an open transaction holds up a promotion before it is cancelled. This
+/// is Kafka's default `transaction.max.timeout.ms`.
 const TRANSACTION_LIMIT: Duration = Duration::from_secs(15 * 60);
 
 /// Whether the source's topic takes writes.
@@ -17,13 +20,13 @@ const TRANSACTION_LIMIT: Duration = Duration::from_secs(15 * 60);
 pub(super) enum Fence {
     /// The topic is writable, and this link can change that.
     Absent,
-    /// The topic is writable, and only a person can change that.
+    /// The topic is writable, and only a user can change that.
     Impossible,
     /// The topic has this promotion's fence.
     Own,
     /// The topic has the fence of a promotion that was cancelled.
     Void,
-    /// The topic has another link's fence, or a person has confirmed that its writers are stopped.
+    /// The topic has another link's fence, or a user has confirmed that its writers are stopped.
     Other,
 }
 
@@ -37,9 +40,9 @@ pub(super) enum Delay {
 /// A read-only copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Topic {
-    /// Whether the link's file says to promote it.
+    /// Whether the link's settings request the topic's promotion.
     pub(super) is_desired: bool,
-    /// Whether its mark says that a promotion has begun.
+    /// Whether the copy's mark says that a promotion has begun.
     pub(super) is_promoting: bool,
     pub(super) fence: Fence,
     pub(super) health: Health,
@@ -58,7 +61,7 @@ pub(super) enum Readiness {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     Wait,
-    /// Mark the copy, so that the link keeps its right to lift the fence.
+    /// Mark the copy as promoting, so that the link keeps its permission to lift the fence.
     Begin,
     /// Make the source read-only.
     Fence,
@@ -84,7 +87,7 @@ impl Topic {
             || matches!(self.delay, Some(Delay::Transaction(time)) if time >= TRANSACTION_LIMIT)
     }
 
-    /// Whether it is promoted together with the others.
+    /// Whether the topic is promoted together with the others.
     fn is_member(&self) -> bool {
         self.is_fenced() || self.is_desired
     }
@@ -102,7 +105,8 @@ pub(super) fn next_steps(topics: &[Topic], readiness: Readiness) -> Vec<Step> {
     let is_drained = is_ready && members().all(|topic| topic.is_fenced() && topic.is_drained);
     let is_stuck = members().any(Topic::is_stuck);
 
-    // Finishing a reverted promotion would leave these behind.
+    // Some topics have begun but are no longer members. Finishing a reverted promotion would leave
+    // those on the source.
     let is_partial = topics.iter().any(|topic| topic.is_promoting && !topic.is_member());
 
     let step = |topic: &Topic| {

@@ -1,7 +1,8 @@
-//! The value with which a person approves a loss of records.
+//! The value with which a user approves a loss of records.
 //!
-//! It names how many records are lost, and has a digest of the diverged topics' log ends. Only the digest must match: new
-//! records change it, while retention on either side changes only the number.
+//! An approval states how many records are lost, and has a digest of the diverged topics' log ends.
+//! So one that stays in Git cannot approve a later loss. Only the digest must match: new records
+//! change it, while retention on either side changes only the number.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +27,8 @@ struct Begun {
     topics: BTreeSet<u64>,
 }
 
-/// `contents` has a text for each topic, which changes with the records that are lost.
+/// The approval for a loss. `contents` has a text for each topic, which changes with the records
+/// that are lost.
 pub(super) fn value(records_lost: u64, contents: &[String]) -> String {
     format!("lose-{records_lost}-{:08x}", digest(&contents.concat()) as u32)
 }
@@ -36,7 +38,9 @@ fn digest_in(approval: &str) -> Option<&str> {
     count.parse::<u64>().ok().map(|_| digest)
 }
 
-/// The link's approval, if it covers these topics. It is stored, so that it still covers the rest after an interruption.
+/// The link's approval, if it covers these topics. The approval is stored before it is returned.
+/// Removing some of the topics changes the digest, so after an interruption it would otherwise no
+/// longer cover the rest.
 pub(super) async fn given<E: Env>(
     session: &Session<'_, E>,
     contents: &[String],
@@ -56,11 +60,12 @@ pub(super) async fn given<E: Env>(
     Ok(Some(begun.approval))
 }
 
-/// The warning about an approval that has no effect, while the link asks for `requested` or for nothing.
+/// The warning about an approval that has no effect. `requested` is the approval that the link
+/// needs now, if any.
 pub(super) fn ignored(approval: Option<&str>, requested: Option<&str>) -> Option<Problem> {
     let approval = approval.filter(|value| !value.is_empty() && accepted_until(value).is_none())?;
     let advice = match (digest_in(approval), requested) {
-        // It has been carried out.
+        // The approval is well formed and nothing is requested, so it has been carried out.
         (Some(_), None) => return None,
         (Some(_), Some(requested)) => format!(
             "it has been carried out, or it is for other topics, or they have got records since; check what is lost now, \

@@ -1,4 +1,5 @@
-//! Decides what to do with each source topic, from snapshots of both clusters. It makes no requests.
+//! Decides what to do with each source topic, from snapshots of both clusters. This module makes no
+//! requests.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,7 +26,7 @@ const TOPIC_NAME_BYTES_MAX: usize = 249;
 pub(crate) struct ClusterSnapshot {
     pub(crate) id: String,
     pub(crate) metadata: Arc<Metadata>,
-    /// `None` if the cluster has no mirror marks.
+    /// The topics that have a mark; `None` if the cluster does not support marks.
     pub(crate) marks: Option<BTreeMap<String, MirrorTopic>>,
     pub(super) origins: Origins,
 }
@@ -63,7 +64,7 @@ impl ClusterSnapshot {
 /// What a topic needs.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Decision {
-    /// Copy it; the copy lacks partitions if the source has more than the route.
+    /// Copy the topic. If the source has more partitions than the route, the copy needs more too.
     Copy(Route),
     /// Create the copy with this mark.
     CreateMirror(Info),
@@ -80,7 +81,7 @@ pub(super) enum Decision {
     Supersede(Info),
     /// Complete an interrupted failover.
     FinishFailover,
-    /// Leave it alone, because the source has got it after the link's promotion.
+    /// Leave the topic alone, because it was created on the source after the link's promotion.
     AfterPromotion,
     Report(TopicState),
     Refuse(Problem),
@@ -134,7 +135,8 @@ impl Facts<'_> {
         is_included && is_granted && !is_internal(topic, separator)
     }
 
-    /// MirrorMaker 2 leaves no origins, so its own rule for copies from the target applies too.
+    /// Whether a topic's name shows that it was copied from the target. MirrorMaker 2 leaves no
+    /// origins, so its own rule for that applies too.
     pub(super) fn has_target_alias(&self, topic: &str) -> bool {
         self.mm2.is_some_and(|names| {
             let separator = &names.settings.separator;
@@ -149,8 +151,8 @@ impl Facts<'_> {
         self.is_candidate(topic) && !self.has_target_alias(topic)
     }
 
-    /// A new copy starts at the source's end in the partitions below `latest`. `was_copied` is whether a link of this
-    /// name has ever copied to the target's topic.
+    /// Decides what one topic needs. A new copy starts at the source's end in the partitions below
+    /// `latest`. `was_copied` is whether a link of this name has ever copied to the target's topic.
     pub(super) fn decide(
         &self,
         topic: &Topic,
@@ -226,7 +228,8 @@ impl Facts<'_> {
         })
     }
 
-    /// Refuses a source that is not the one that the copy was made from.
+    /// Rejects a source that is not the one that the copy was made from. Its records would be
+    /// appended to those of another topic.
     fn changed(&self, topic: &Topic, cluster_id: &str, topic_id: &str) -> Option<Decision> {
         // A cluster gets topic ids when it is upgraded to Kafka 2.8.
         let has_ids = topic.id != Uuid::ZERO && topic_id != Uuid::ZERO.to_string();
@@ -247,7 +250,7 @@ impl Facts<'_> {
         Some(Decision::Refuse(for_topic(Reason::SourceChanged, &topic.name, message)))
     }
 
-    /// Mode MirrorMaker2.
+    /// The decision in mode MirrorMaker2.
     fn renumbered(&self, topic: &Topic, name: &str, copy: Option<&Topic>, new: Origin) -> Decision {
         let new = Origin { source_topic: topic.name.clone(), source_topic_id: topic.id.to_string(), ..new };
         let stored = self.target.origins.get(&self.config.name, name);
@@ -264,7 +267,7 @@ impl Facts<'_> {
         }
     }
 
-    /// Mode OffsetPreserving.
+    /// The decision in mode OffsetPreserving.
     fn mirrored(&self, topic: &Topic, copy: Option<&Topic>, new: Info, was_copied: bool) -> Decision {
         let link = &self.config.name;
         let name = &topic.name;

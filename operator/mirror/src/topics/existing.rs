@@ -14,7 +14,8 @@ use crate::problem::{Side, for_topic};
 use crate::{configs, mm2};
 
 impl Facts<'_> {
-    /// The problem of a topic whose name is taken; `difference` continues "and".
+    /// The problem of a topic whose name is taken on the target. `difference` completes the message
+    /// after "and".
     pub(super) fn exists(&self, topic: &str, difference: &str) -> Problem {
         let other = match self.mm2.map(|names| &names.settings) {
             None => "",
@@ -37,7 +38,7 @@ impl Facts<'_> {
     }
 }
 
-/// The problem of an old source topic that has got partitions since the switch.
+/// The problem of a former source topic to which partitions were added since the switch.
 pub(super) fn has_more_partitions(topic: &Topic, existing: &Topic) -> Problem {
     let name = &topic.name;
     let own = existing.partitions.len();
@@ -68,7 +69,8 @@ pub(super) async fn take<E: Env>(
             partitions().any(|topic_partition| peer.partitions.contains_key(&topic_partition))
         });
 
-        // The topic of origins was lost, and the state topic was not.
+        // Stored progress shows that the topic is this link's copy, even if the topic of origins
+        // was lost.
         let is_own = session.store.get::<Progress>(&Progress::key(&existing.id.to_string(), 0)).is_some();
         if is_peers
             || is_own

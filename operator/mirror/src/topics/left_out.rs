@@ -1,4 +1,5 @@
-//! Names the topics that the filters select and the link does not copy, and finds those that came from the target.
+//! Reports the topics that the filters select and the link does not copy, and finds those that came
+//! from the target.
 
 use std::collections::BTreeMap;
 
@@ -16,8 +17,9 @@ fn literal(pattern: &str) -> Option<String> {
 }
 
 impl Facts<'_> {
-    /// A topic that matches an expression and is plainly another link's copy from the target, or is not granted, is not
-    /// named; one that `topics.include` spells out always is.
+    /// The warnings about selected topics that are not copied. A topic that only matches an
+    /// expression is not reported if it is plainly another link's copy from the target, or is
+    /// outside the link's prefixes. One that `topics.include` lists by name always is.
     pub(super) fn left_out(&self, decisions: &[(&Topic, Decision)]) -> Vec<Problem> {
         let mut causes: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         let decisions: BTreeMap<&str, &Decision> =
@@ -78,7 +80,8 @@ impl Facts<'_> {
         causes.into_iter().map(warning).chain(self.schemas_left_out()).collect()
     }
 
-    /// A standby without the schemas cannot decode its records.
+    /// The warning about a schema registry whose topic is not copied. A standby without the schemas
+    /// cannot decode its records.
     fn schemas_left_out(&self) -> Option<Problem> {
         let schemas = self.source.metadata.topics.get(SCHEMAS_TOPIC).filter(|_| self.mm2.is_none())?;
         let message = format!(

@@ -17,7 +17,7 @@ const CLUSTER_ID_BYTES_MAX: usize = 128;
 /// The memory for the records of one link, which is enough for about 100,000 copies.
 const LINK_BYTES_MAX: usize = 32 << 20;
 
-/// The record of one copy; its key is the copy's name.
+/// The record of one copy. The record's key is the copy's name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub(super) struct Origin {
@@ -25,7 +25,7 @@ pub(super) struct Origin {
     pub(super) source_topic_id: String,
     /// The clusters that the records came through, the source last.
     pub(super) origins: Vec<String>,
-    /// Empty until the copy is known to exist.
+    /// The id of the copy's topic; empty until the copy is known to exist.
     pub(super) topic_id: String,
     pub(super) copy_id: String,
     /// The partitions below this number start at the source's end.
@@ -49,7 +49,7 @@ impl Origin {
         is_well_formed.then_some(origin)
     }
 
-    /// Roughly its size in memory.
+    /// The approximate size of this record in memory.
     fn size_bytes(&self, name: &str) -> usize {
         let texts = [&self.source_topic, &self.source_topic_id, &self.topic_id, &self.copy_id];
         name.len()
@@ -64,7 +64,7 @@ impl Origin {
 /// The records of all links on one cluster.
 #[derive(Default)]
 pub(super) struct Origins {
-    /// By link: the id of its topic, the position in it, and its records.
+    /// For each link: the id of its topic of origins, the position in that topic, and its records.
     links: BTreeMap<String, (Uuid, Offset, Records)>,
 }
 

@@ -25,7 +25,7 @@ use crate::{configs, switch};
 /// The most topics and partitions in one request; a controller limits the records of a request.
 const CREATIONS_MAX: (usize, usize) = (100, 4000);
 
-/// What came of a round.
+/// The results of preparing the copies in one round.
 #[derive(Default)]
 pub(super) struct Prepared {
     pub(super) problems: Vec<Problem>,
@@ -54,7 +54,7 @@ impl Prepared {
                 self.has_changed = true;
                 return Some(value);
             }
-            // The metadata was out of date.
+            // The metadata was out of date, and the next round decides again.
             Err(error)
                 if matches!(
                     error.code(),
@@ -97,7 +97,8 @@ pub(super) async fn prepare<E: Env>(
         let copy = facts.target.metadata.topics.get(&name);
         let marked = copy.map(|copy| facts.target.marked(copy));
 
-        // A topic is copied only after a round that found no rival.
+        // A topic is copied only after a round that found no rival claim, so this decision proves
+        // that the link's claim is uncontested.
         if let (Decision::Copy(_), Some(stored)) = (decision, facts.target.origins.get(link.id(), &name))
             && !link.keeps_offsets()
             && !stored.is_uncontested
@@ -111,7 +112,8 @@ pub(super) async fn prepare<E: Env>(
         {
             let findings = session.findings(&own.id).all();
             let is_incomplete = findings.iter().any(Finding::asks_for_new_copy);
-            // The source is read-only during a promotion, and would stay so for the whole new copy.
+            // No new copy is offered during a promotion. The source is read-only then, and would
+            // stay so until the new copy is complete.
             let is_promoting = facts.target.info(copy).is_some_and(|info| info.is_promoting);
             if findings.iter().any(Finding::is_problem)
                 || is_incomplete && !is_promoting && matches!(decision, Decision::Copy(_))
@@ -201,7 +203,8 @@ pub(super) async fn prepare<E: Env>(
                         tracing::info!(topic = name, "adopted the existing topic as a mirror");
                         changes.push(switch::change(&marked, info.adopted().mark(link.id())));
                     }
-                    // A producer was faster than the mark.
+                    // A producer has written between the first check and the mark. The topic has
+                    // records of its own, so the link releases it.
                     Ok(_) => changes.push(switch::change(&marked, MirrorMark::default())),
                     Err(error) => drop(prepared.note::<()>(&name, "find the log ends", Err(error))),
                 }
@@ -232,7 +235,8 @@ pub(super) async fn prepare<E: Env>(
         }
     }
 
-    // Before the topic exists, so that a link in the other direction never takes it for a local one.
+    // A copy is announced in the topic of origins before it is created. Otherwise a link in the
+    // other direction could take it for a local topic, and copy it back.
     let is_announced = |name: &str| facts.target.origins.get(link.id(), name).is_some();
     let announced = claims.iter().filter(|(name, _, id)| id.is_none() && !is_announced(name));
     let announced: Vec<(String, Origin)> =
@@ -344,8 +348,9 @@ async fn create<E: Env>(
     ids
 }
 
-/// Creates topics with their initial configs. A policy of the target may require one that would only follow later, so a
-/// topic that it refuses is tried again with all its configs. `sources` has the name of each topic on the source.
+/// Creates topics with their initial configs. A policy of the target may require a config that
+/// would only follow later, so a topic that it rejects is tried again with all its configs.
+/// `sources` has the name of each topic on the source.
 async fn create_within_policies<E: Env>(
     link: &Link<E>,
     mut topics: Vec<CreateTopic>,
@@ -379,7 +384,8 @@ async fn create_within_policies<E: Env>(
     outcomes
 }
 
-/// A topic's replication factor; a reassignment adds replicas for a while.
+/// A topic's replication factor. This takes the smallest partition's, because a reassignment adds
+/// replicas for a while.
 pub(super) fn replicas(topic: &Topic) -> usize {
     topic.partitions.iter().map(|partition| partition.replicas.len()).min().unwrap_or(1)
 }

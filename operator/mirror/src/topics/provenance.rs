@@ -28,13 +28,13 @@ const EXPIRY: Duration = Duration::from_secs(15);
 /// What is known about the origin of a source topic.
 #[derive(Default)]
 pub(super) struct Provenance {
-    /// The clusters that its records came through, without the source.
+    /// The clusters that the topic's records came through, without the source.
     pub(super) clusters: Vec<String>,
-    /// The link that copied it from the target, directly or through other clusters.
+    /// The link that copied the topic from the target, directly or through other clusters.
     pub(super) returned_by: Option<String>,
-    /// Whether it waits for a record to be confirmed or to expire.
+    /// Whether the topic waits for a record to be confirmed or to expire.
     pub(super) is_pending: bool,
-    /// Reports the first record that is not confirmed.
+    /// The warning about the first record that is not confirmed.
     pub(super) warning: Option<Problem>,
 }
 
@@ -83,7 +83,7 @@ enum Effect {
     Return {
         is_confirmed: bool,
     },
-    /// The topic waits.
+    /// The topic waits until the record is confirmed or expires.
     Wait,
     Disregard,
 }
@@ -153,7 +153,7 @@ impl Facts<'_> {
         provenance
     }
 
-    /// `record` announces the topic or has its id.
+    /// The effect of a `record` that announces the topic or has its id.
     fn effect(&self, topic: &Topic, link: &str, record: &Origin, is_overdue: bool) -> Effect {
         let name = self.target_name(&topic.name);
         let copy = self.target.metadata.topics.get(&name);
@@ -184,7 +184,7 @@ impl Facts<'_> {
             return Effect::Inherit;
         }
         if has_original || is_same_namespace(link, &self.config.name) {
-            // A copy that stops is always reported.
+            // A record that stops an existing copy counts as unconfirmed, so that it is reported.
             return Effect::Return { is_confirmed: !is_copied };
         }
 

@@ -21,11 +21,13 @@ pub(super) struct Diverged<'a> {
 }
 
 pub(super) enum Cause {
-    /// It is the former source, and was written to after the switch that the info describes.
+    /// The topic is the former source, and was written to after the switch that the info describes.
+    /// It can only be deleted.
     Reversal(Box<Info>),
-    /// The same, but it is read-only and can be truncated.
+    /// The topic is a former source that has diverged, is read-only now, and can be truncated.
     Tails(Box<Failback>),
-    /// It is the copy with this id, which has a stored problem, or may lack tombstones or its first records.
+    /// The topic is the copy with this id, which has a stored problem, or may lack tombstones or
+    /// its first records.
     Findings(String),
 }
 
@@ -158,7 +160,8 @@ pub(super) async fn recopy<E: Env>(
             }
         }
 
-        // The operator grants the permissions for all this while the topics are reported.
+        // The offer stays in the report while work remains, because the operator grants the
+        // permissions to truncate and delete only for reported topics.
         prepared.recopy = (prepared.problems.len() > problems || !recopy.ranges.is_empty()).then_some(recopy);
         return;
     }

@@ -41,7 +41,9 @@ pub(super) async fn join<E: Env>(link: &Link<E>) -> Result<Session<'_, E>, (&'st
         error = heartbeat(link, rank, &member_until).boxed() => return Err(("stay in the workers' group", error)),
     };
 
-    // Only a claim that was written within the generation is ordered correctly against those of later owners.
+    // The heartbeat proves that the claim was written within this generation. A worker that was
+    // paused before it wrote its claim could otherwise write it after that of a later owner, and
+    // supersede that owner.
     confirm(link, rank, &member_until).await.map_err(during("stay in the workers' group"))?;
     Ok(Session {
         link,
@@ -69,7 +71,9 @@ async fn claim<E: Env>(link: &Link<E>, rank: Rank) -> Result<Store<E>, ClientErr
     Ok(store)
 }
 
-/// Sends one heartbeat. The coordinator counts the session from when it arrives, which is not before it was sent.
+/// Sends one heartbeat, and extends the membership from the time at which it was sent. The
+/// coordinator counts the session from its arrival, which is later, so the worker never
+/// overestimates its membership.
 async fn confirm<E: Env>(
     link: &Link<E>,
     rank: Rank,

@@ -1,5 +1,5 @@
 //! Adding partitions to a transaction and verifying that they were added: as the coordinator, and as a partition leader
-//! that asks the coordinator before it appends (KIP-890).
+//! that contacts the coordinator before it appends (KIP-890).
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -7,17 +7,19 @@ use records::{BatchHeader, Compression};
 
 use super::{APPEND_BYTES, ConversionError, Converted, TargetLine, keep_in_appends, renumber};
 
-/// The least size of a slice for a near target. It has enough small batches for them to be merged.
+/// The minimum size of a slice for a near target. Such a slice has enough small batches for them to
+/// be merged.
 const SLICE_BYTES: usize = 128 << 10;
-/// The same for a distant target, where the partly filled batch at the end of each slice costs throughput.
+/// The minimum size of a slice for a distant target, where the partly filled batch at the end of
+/// each slice costs throughput.
 const DISTANT_SLICE_BYTES: usize = 2 << 20;
 
 /// Which offsets the records get in the target.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::copier) enum Numbering {
-    /// Those of the source.
+    /// The records keep the offsets of the source.
     Kept,
-    /// Those that Produce assigns.
+    /// The records get the offsets that Produce assigns.
     Renumbered { batch_bytes_max: usize },
 }
 
