@@ -60,7 +60,7 @@ jobs:
     - name: Try the wheel
       run: |
         python3 -m venv "$RUNNER_TEMP/venv"
-        "$RUNNER_TEMP/venv/bin/pip" install dist/*.whl -r e2e/wheel/requirements.txt
+        "$RUNNER_TEMP/venv/bin/pip" install dist/*.whl -r e2e/programs/wheel/requirements.txt
         "$RUNNER_TEMP/venv/bin/pytest" examples/pytest
     - name: Build and try the image that replaces Kafka's
       run: |

@@ -1,4 +1,7 @@
 //! What stages and benchmarks share: processes, brokers, clusters, a Kubernetes, clients, and the counting of checks.
+//!
+//! The harness imports no stage. [`ottla::Ottla`] runs the command line, [`wait`] waits for a condition, and
+//! [`lab::Lab`] is a Kubernetes with the operator installed.
 
 pub mod broker;
 pub mod cache;

@@ -1,5 +1,5 @@
 # Ottla's alerts, as a Prometheus rules file. The chart turns it into a PrometheusRule. The rules need the target labels
-# that docs/reference/metrics.md lists. Each alert has an entry in docs/runbooks/alerts.md and cases in e2e/alerts/cases.yaml.
+# that docs/reference/metrics.md lists. Each alert has an entry in docs/runbooks/alerts.md and cases in e2e/data/alerts/cases.yaml.
 groups:
 - name: ottla.brokers
   rules:

@@ -654,7 +654,10 @@ pub fn manifests() {
         {"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "a"}, "spec": {"cluster": "c"}}"#;
 
     let Some(dir) = folder() else { return };
-    let files = [include_str!("../../valid/everything.yaml"), include_str!("../../valid/config-values.yaml")];
+    let files = [
+        include_str!("../../data/valid/everything.yaml"),
+        include_str!("../../data/valid/config-values.yaml"),
+    ];
     let strimzi = include_str!("../../../operator/import/tests/strimzi.yaml");
     for (index, text) in files.into_iter().chain([ALIASES, JSON, strimzi]).enumerate() {
         write(&dir, &format!("utf8-{index}"), text.as_bytes());

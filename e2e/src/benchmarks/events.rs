@@ -1,4 +1,4 @@
-//! The cases whose load is JSON events from Kafka's Java clients (`e2e/benchmarks/EventLoad.java`).
+//! The cases whose load is JSON events from Kafka's Java clients (`e2e/programs/benchmarks/EventLoad.java`).
 
 use std::collections::BTreeMap;
 use std::process::Command;

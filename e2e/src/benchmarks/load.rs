@@ -98,15 +98,17 @@ fn count_before(log: &str, word: &str) -> Option<u64> {
     words.windows(2).rev().filter(|pair| pair[1] == word).find_map(|pair| pair[0].parse().ok())
 }
 
-/// Starts `e2e/benchmarks/BenchmarkClients.java`.
+/// Starts `e2e/programs/benchmarks/BenchmarkClients.java`.
 pub fn java_clients(context: &Context) -> Result<JavaDriver> {
-    let mut java = context.kafka()?.program("BenchmarkClients", &context.root().join("e2e/benchmarks"))?;
+    let mut java =
+        context.kafka()?.program("BenchmarkClients", &context.root().join("e2e/programs/benchmarks"))?;
     JavaDriver::start(context, "BenchmarkClients", &mut java)
 }
 
 /// Like [`java_clients`] for a heavy load, with the optimising JIT compiler. `run` builds the command from its program.
 pub fn fast_java_clients(context: &Context, run: impl FnOnce(&Path) -> Command) -> Result<JavaDriver> {
-    let java = context.kafka()?.program("BenchmarkClients", &context.root().join("e2e/benchmarks"))?;
+    let java =
+        context.kafka()?.program("BenchmarkClients", &context.root().join("e2e/programs/benchmarks"))?;
     let mut command = run(java.get_program().as_ref());
     command.args(["-Xms256m", "-XX:+AlwaysPreTouch"]);
     command.args(java.get_args().filter(|argument| *argument != "-XX:TieredStopAtLevel=1"));

@@ -1,4 +1,4 @@
-//! How long groups take to rebalance, and what that costs the broker. The members are `e2e/benchmarks/Member.java`.
+//! How long groups take to rebalance, and what that costs the broker. The members are `e2e/programs/benchmarks/Member.java`.
 //!
 //! All members of an empty group join at once. Then one more member joins, and then it leaves, each a second after the
 //! group has become stable. The members are threads of one JVM that send only the requests of the group protocol, each

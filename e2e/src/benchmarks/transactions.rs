@@ -1,4 +1,4 @@
-//! The cost and the latency of transactions. The load is `e2e/benchmarks/TransactionLoad.java`.
+//! The cost and the latency of transactions. The load is `e2e/programs/benchmarks/TransactionLoad.java`.
 //!
 //! The load is Kafka's Java clients in one JVM, with `linger.ms=5`, `batch.size=16384` and no compression. Both brokers
 //! have `transaction.version` 2 and replication factor 1. Apache Kafka first gets 60 seconds of the same loads to warm

@@ -83,7 +83,7 @@ impl Ottla {
         self
     }
 
-    /// Sets `OTTLA_BOOTSTRAP`, which the commands without a cluster ignore.
+    /// Sets `OTTLA_BOOTSTRAP`, which also suits a command that has no `--bootstrap-server`.
     pub fn bootstrap_variable(self, address: &str) -> Self {
         self.env("OTTLA_BOOTSTRAP", address)
     }

@@ -169,7 +169,7 @@ fn created(shop: &mut Shop) -> Result<()> {
         ("$PLUGIN", &format!("\"{}\"", images::PLUGIN)),
     ];
 
-    let manifest = fs::read_to_string(lab.context.root().join("e2e/all-features/resources.yaml"))?;
+    let manifest = fs::read_to_string(lab.context.root().join("e2e/programs/all-features/resources.yaml"))?;
     lab.apply(&variables.iter().fold(manifest, |text, (name, value)| text.replace(name, value)))?;
     shop.wait_all_ready()?;
     lab.as_admin(MAIN, "configs set group shop.shipping share.auto.offset.reset=earliest")?;

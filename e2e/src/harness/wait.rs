@@ -1,7 +1,7 @@
 //! Waits for a condition. [`poll`] is the loop, and the other functions say what an error and a timeout mean.
 //!
-//! A condition is checked at least once, however short the deadline. An error ends the `until` functions at
-//! once, while the `eventually` functions try again.
+//! A condition is checked at least once, however short the deadline. An error ends the `until` functions at once, while
+//! the `eventually` functions try again.
 
 use std::time::{Duration, Instant};
 

@@ -1,5 +1,5 @@
 //! Validation rules. Each is written twice, side by side: in CEL for the API server, and in Rust for local validation.
-//! The manifests in `e2e/invalid` test both forms of a [`Rule`], and the stage `crds` those of a [`Transition`].
+//! The manifests in `e2e/data/invalid` test both forms of a [`Rule`], and the stage `crds` those of a [`Transition`].
 
 use serde_json::{Value, json};
 

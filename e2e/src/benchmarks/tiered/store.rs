@@ -61,7 +61,7 @@ impl<'a> Store<'a> {
 
         let plugin = Kafka::fetch(
             "kafka-tiered-storage",
-            &context.root().join("e2e/benchmarks/tiered-storage.pom.xml"),
+            &context.root().join("e2e/programs/benchmarks/tiered-storage.pom.xml"),
         )?;
         let dir = context.scratch("segments")?;
         let mut properties = Vec::from(KAFKA.map(|(key, value)| (key, value.to_owned())));

@@ -1,4 +1,4 @@
-//! A topic and a share group of the same name, driven through `e2e/share/ShareClients.java`.
+//! A topic and a share group of the same name, driven through `e2e/programs/share/ShareClients.java`.
 //!
 //! A record is one letter. A delivery is that letter and the delivery count, such as `a2`.
 
@@ -41,7 +41,8 @@ pub struct Queue {
 
 impl Queue {
     pub fn start(context: &Context, network: Option<&Network>) -> Result<Queue> {
-        let mut java = context.kafka()?.program("ShareClients", &context.root().join("e2e/share"))?;
+        let mut java =
+            context.kafka()?.program("ShareClients", &context.root().join("e2e/programs/share"))?;
         if let Some(network) = network {
             java = network.wrap(&java);
         }

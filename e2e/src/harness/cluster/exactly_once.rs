@@ -50,12 +50,12 @@ pub struct Record {
 
 /// The jars of Kafka Streams and Kafka Connect.
 pub fn jars(context: &Context) -> Result<Kafka> {
-    Kafka::fetch("exactly-once-jars", &context.root().join("e2e/exactly-once/pom.xml"))
+    Kafka::fetch("exactly-once-jars", &context.root().join("e2e/programs/exactly-once/pom.xml"))
 }
 
-/// The command that runs a class of `e2e/exactly-once`.
+/// The command that runs a class of `e2e/programs/exactly-once`.
 pub fn program(context: &Context, main_class: &str) -> Result<Command> {
-    jars(context)?.program(main_class, &context.root().join("e2e/exactly-once"))
+    jars(context)?.program(main_class, &context.root().join("e2e/programs/exactly-once"))
 }
 
 impl Testbed {
@@ -74,7 +74,7 @@ impl Testbed {
         Ok(Testbed { clients, cluster })
     }
 
-    /// Runs a command of `e2e/exactly-once/ExactlyOnceClients.java`.
+    /// Runs a command of `e2e/programs/exactly-once/ExactlyOnceClients.java`.
     pub fn call<T: DeserializeOwned>(&mut self, command: &str, request: Value) -> Result<T> {
         self.clients.call(command, &self.cluster.bootstrap(), request)
     }

@@ -15,7 +15,7 @@ use crate::harness::toolchains::require;
 use crate::harness::{cache, process};
 
 const VERSION: &str = "3.0.12";
-/// The pinned dependencies of the tests, and librdkafka's Python binding for `e2e/clients`.
+/// The pinned dependencies of the tests, and librdkafka's Python binding for `e2e/programs/clients`.
 const PACKAGES: [&str; 7] = [
     "pytest==9.2.0",
     "pytest-mock==3.17.0",

@@ -1,4 +1,4 @@
-//! Other projects' controllers, built from the Go module `e2e/kubernetes/controllers`.
+//! Other projects' controllers, built from the Go module `e2e/programs/kubernetes/controllers`.
 //!
 //! They run on the host as the cluster's administrator, and get nothing of this process's environment but `PATH`, so
 //! they know no other cluster, proxy or cloud.

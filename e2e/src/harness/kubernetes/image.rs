@@ -13,7 +13,7 @@ use crate::harness::{cache, process};
 
 /// The image that holds a pod's namespaces.
 pub const PAUSE: &str = "docker.io/ottla.local/pause:1";
-const SOURCE: &str = "e2e/kubernetes/pod.rs";
+const SOURCE: &str = "e2e/programs/kubernetes/pod.rs";
 const COMPILE_LIMIT: Duration = Duration::from_secs(300);
 
 /// The tar of [`PAUSE`].
@@ -32,7 +32,7 @@ pub fn pause(context: &Context) -> Result<PathBuf> {
     Ok(dir.join("pause.tar"))
 }
 
-/// Builds the static program that test pods run, `e2e/kubernetes/pod.rs`.
+/// Builds the static program that test pods run, `e2e/programs/kubernetes/pod.rs`.
 pub fn pod_program(context: &Context) -> Result<PathBuf> {
     let source = source(context)?;
     let dir = cache::product("kubernetes-pod", &[&source], |dir| {

@@ -1,5 +1,5 @@
 //! The Kubernetes binaries. With `micromamba` they come from conda-forge. Without it they are built once from the Go
-//! modules in `e2e/kubernetes/<group>`, which pin the oldest Kubernetes. The newest Kubernetes and other projects'
+//! modules in `e2e/programs/kubernetes/<group>`, which pin the oldest Kubernetes. The newest Kubernetes and other projects'
 //! controllers are always built from their modules. The container runtime comes from Debian.
 
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use crate::harness::toolchains::{conda, require};
 use crate::harness::{cache, process};
 
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
-pub(super) const MODULES: &str = "e2e/kubernetes";
+pub(super) const MODULES: &str = "e2e/programs/kubernetes";
 /// Go's pattern for all programs that a module lists as tools.
 const ALL_TOOLS: &str = "tool";
 /// Without inlining and debug information, the compiler takes less time.

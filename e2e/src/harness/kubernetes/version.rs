@@ -89,8 +89,11 @@ mod tests {
         for (file, expected) in [
             ("../charts/ottla/Chart.yaml", format!("kubeVersion: \">={oldest}.0-0\"")),
             ("../charts/ottla/README.md", format!("Kubernetes {oldest} or later")),
-            ("kubernetes/kube/go.mod", format!("k8s.io/kubernetes v{oldest}.")),
-            ("kubernetes/kube-newest/go.mod", format!("k8s.io/kubernetes v{}", Version::NEWEST.release())),
+            ("programs/kubernetes/kube/go.mod", format!("k8s.io/kubernetes v{oldest}.")),
+            (
+                "programs/kubernetes/kube-newest/go.mod",
+                format!("k8s.io/kubernetes v{}", Version::NEWEST.release()),
+            ),
         ] {
             assert!(std::fs::read_to_string(file).unwrap().contains(&expected), "{file} lacks {expected}");
         }

@@ -11,7 +11,7 @@ use crate::harness::lab::{LIMIT, Lab};
 use crate::harness::packaging::oci::{Image, loaded_by};
 use crate::harness::{cache, process};
 
-/// The operator's default image. Its version is that of `e2e/connect/pom.xml`, and not the oracle's.
+/// The operator's default image. Its version is that of `e2e/programs/connect/pom.xml`, and not the oracle's.
 const WORKERS: &str = "docker.io/apache/kafka:4.3.1";
 /// Has Kafka's mock connectors, and no shell.
 pub const PLUGIN: &str = "docker.io/ottla.local/mock-connectors:1";
@@ -30,9 +30,9 @@ exec /opt/java/bin/java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 $KAFKA_HEAP_OPT
   -cp "$jars" org.apache.kafka.connect.cli.ConnectDistributed "$@"
 "#;
 
-/// The directory with the files of `e2e/connect/pom.xml`.
+/// The directory with the files of `e2e/programs/connect/pom.xml`.
 pub fn jars(lab: &Lab) -> Result<PathBuf> {
-    let pom = lab.context.root().join("e2e/connect/pom.xml");
+    let pom = lab.context.root().join("e2e/programs/connect/pom.xml");
     Ok(Kafka::fetch("connect-jars", &pom)?.directory().to_owned())
 }
 

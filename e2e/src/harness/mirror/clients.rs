@@ -1,4 +1,4 @@
-//! Kafka's Java clients in one JVM, `e2e/mirror/MirrorClients.java`, and comparisons of what they read.
+//! Kafka's Java clients in one JVM, `e2e/programs/mirror/MirrorClients.java`, and comparisons of what they read.
 
 use anyhow::{Context as _, Result, bail, ensure};
 use serde::Deserialize;
@@ -36,7 +36,8 @@ impl Record {
 
 impl Clients {
     pub fn start(context: &Context) -> Result<Clients> {
-        let mut java = maker::jars(context)?.program("MirrorClients", &context.root().join("e2e/mirror"))?;
+        let mut java =
+            maker::jars(context)?.program("MirrorClients", &context.root().join("e2e/programs/mirror"))?;
         Ok(Clients { driver: JavaDriver::start(context, "MirrorClients", &mut java)? })
     }
 

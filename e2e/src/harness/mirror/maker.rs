@@ -22,7 +22,7 @@ plugin.discovery=service_load
 
 /// The jars of MirrorMaker 2 and Kafka's clients.
 pub fn jars(context: &Context) -> Result<Kafka> {
-    Kafka::fetch("mirror-maker-jars", &context.root().join("e2e/mirror/pom.xml"))
+    Kafka::fetch("mirror-maker-jars", &context.root().join("e2e/programs/mirror/pom.xml"))
 }
 
 /// A running MirrorMaker 2.

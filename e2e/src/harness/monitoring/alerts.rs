@@ -10,7 +10,7 @@ use crate::harness::context::Context;
 use crate::harness::yaml;
 
 pub const RULES: &str = "charts/ottla/rules/alerts.yaml";
-pub const CASES: &str = "e2e/alerts/cases.yaml";
+pub const CASES: &str = "e2e/data/alerts/cases.yaml";
 /// The words that stand for labels in the cases, in the order in which they are replaced.
 const ABBREVIATIONS: [(&str, &str); 8] = [
     ("$broker0", r#"$pod0, ottla_component="broker""#),

@@ -9,7 +9,7 @@ use crate::harness::context::Context;
 use crate::harness::ottla::Ottla;
 use crate::harness::wait::eventually;
 
-pub const MANIFEST: &str = "e2e/service-accounts/cluster.yaml";
+pub const MANIFEST: &str = "e2e/data/service-accounts/cluster.yaml";
 pub const TOPIC: &str = "store.orders";
 pub const USER: &str = "system:serviceaccount:store:web";
 /// What a client is told about any token that the broker refuses.

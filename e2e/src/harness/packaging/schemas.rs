@@ -163,7 +163,7 @@ mod tests {
     #[test]
     fn the_examples_and_the_valid_manifests_are_accepted() {
         let validator = validator(ALL_KINDS);
-        let entries = ["../examples", "valid"].into_iter().flat_map(|dir| fs::read_dir(dir).unwrap());
+        let entries = ["../examples", "data/valid"].into_iter().flat_map(|dir| fs::read_dir(dir).unwrap());
 
         let mut count = 0;
         for file in entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_file()) {

@@ -32,13 +32,13 @@ pub const CLIENTS: [(&str, RoundTrip); 4] = [
 
 fn python(context: &Context, client: &str, bootstrap: &str, topic: &str) -> Result<()> {
     let mut python = kafka_python::interpreter(context)?;
-    python.arg(context.root().join("e2e/clients/round_trip.py"));
+    python.arg(context.root().join("e2e/programs/clients/round_trip.py"));
     python.args([client, bootstrap, topic, &RECORDS.to_string()]);
     process::run(client, &mut python, LIMIT)?.success(client).map(drop)
 }
 
 fn franz_go(context: &Context, bootstrap: &str, topic: &str) -> Result<()> {
-    let program = franz_go::program(context, &context.root().join("e2e/clients/round_trip.go"))?;
+    let program = franz_go::program(context, &context.root().join("e2e/programs/clients/round_trip.go"))?;
     let mut command = Command::new(program);
     command.args([bootstrap, topic, &RECORDS.to_string()]);
     process::run("franz-go", &mut command, LIMIT)?.success("franz-go").map(drop)

@@ -11,10 +11,9 @@ use rustix::process::Signal;
 use tempfile::TempDir;
 
 use crate::harness::host::port::Port;
-use crate::harness::lab::LIMIT;
 use crate::harness::process::{self, Process};
 use crate::harness::toolchains::require;
-use crate::harness::wait::eventually;
+use crate::harness::wait::{LIMIT, eventually};
 
 const VERSIONS: &str = "/usr/lib/postgresql";
 /// PostgreSQL refuses to run as root.

@@ -1,4 +1,4 @@
-//! The applications of `e2e/all-features`, as processes on this host.
+//! The applications of `e2e/programs/all-features`, as processes on this host.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -26,7 +26,8 @@ impl Application {
         let journal = dir.join("journal");
         fs::write(&journal, "")?;
 
-        let mut java = lab.context.kafka()?.program("Shop", &lab.context.root().join("e2e/all-features"))?;
+        let mut java =
+            lab.context.kafka()?.program("Shop", &lab.context.root().join("e2e/programs/all-features"))?;
         java.arg(name).arg(properties(lab, cluster)?).arg(&journal).args(arguments);
         let (process, input, _) = Process::spawn_piped(name, &mut java, &dir.join("log"))?;
         Ok(Self { name, process, input: Some(input), journal })

@@ -9,7 +9,8 @@ use crate::harness::context::Context;
 
 /// The caller adds the files or directories to check.
 pub fn command(context: &Context) -> Result<Command> {
-    let mut java = Kafka::fetch("checkstyle-jars", &context.root().join("e2e/checkstyle/pom.xml"))?.java(256);
+    let mut java =
+        Kafka::fetch("checkstyle-jars", &context.root().join("e2e/programs/checkstyle/pom.xml"))?.java(256);
     java.args(["-Dorg.checkstyle.google.severity=error", "com.puppycrawl.tools.checkstyle.Main"]);
     java.args(["-c", "/google_checks.xml"]);
     Ok(java)

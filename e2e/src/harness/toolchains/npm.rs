@@ -1,4 +1,4 @@
-//! The npm packages that `e2e/console/package-lock.json` pins, and Node.js with them.
+//! The npm packages that `e2e/programs/console/package-lock.json` pins, and Node.js with them.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -13,7 +13,7 @@ const LIMIT: Duration = Duration::from_secs(600);
 
 /// The directory in the cache that has their `node_modules`.
 pub fn packages(context: &Context) -> Result<PathBuf> {
-    let sources = context.root().join("e2e/console");
+    let sources = context.root().join("e2e/programs/console");
     let lock = std::fs::read_to_string(sources.join("package-lock.json")).context("package-lock.json")?;
 
     cache::product("console-packages", &[&lock], |dir| {

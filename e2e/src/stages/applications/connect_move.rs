@@ -50,7 +50,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         let port = Port::reserve()?;
         let address = format!("{}:{}", lab.kubernetes.instance.record.slot.host(), port.number());
         let kafka = start_kafka(lab, &address)?;
-        let manifest = std::fs::read_to_string(context.root().join("e2e/kubernetes/connect-move.yaml"))?;
+        let manifest = std::fs::read_to_string(context.root().join("e2e/data/kubernetes/connect-move.yaml"))?;
         lab.apply(&manifest.replace("ADDRESS", &address).replace("PASSWORD", PASSWORD))?;
 
         for (name, step) in STEPS {

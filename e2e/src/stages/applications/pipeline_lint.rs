@@ -44,10 +44,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     checkstyle.args(sources(&example)?);
     checkstyle.args(
         [
-            "benchmarks/EventLoad.java",
-            "benchmarks/SteadyLoad.java",
-            "all-features/Clicks.java",
-            "all-features/Shop.java",
+            "programs/benchmarks/EventLoad.java",
+            "programs/benchmarks/SteadyLoad.java",
+            "programs/all-features/Clicks.java",
+            "programs/all-features/Shop.java",
             "compat/kafka-tests/src",
         ]
         .map(|it| context.root().join("e2e").join(it)),

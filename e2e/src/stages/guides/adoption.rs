@@ -1,7 +1,7 @@
 //! The stage `adoption`: the commands of `docs/migrate/step-by-step.md`, as written, under traffic.
 //!
-//! `e2e/adoption/strimzi.sh` sets up an Apache Kafka with the objects that Strimzi would give it; Strimzi's operator does not
-//! run. After the guide's step N, the function `after_step_N` of `e2e/adoption/checks.sh` checks the result.
+//! `e2e/programs/adoption/strimzi.sh` sets up an Apache Kafka with the objects that Strimzi would give it; Strimzi's operator does not
+//! run. After the guide's step N, the function `after_step_N` of `e2e/programs/adoption/checks.sh` checks the result.
 
 use std::time::Instant;
 
@@ -28,7 +28,7 @@ struct Step {
 pub fn run(context: &Context) -> Result<Tally> {
     let steps = steps(&std::fs::read_to_string(context.root().join(GUIDE))?)?;
     let dir = context.scratch("adoption")?;
-    std::os::unix::fs::symlink(context.root().join("e2e/adoption"), dir.join("stage"))?;
+    std::os::unix::fs::symlink(context.root().join("e2e/programs/adoption"), dir.join("stage"))?;
 
     runner::in_lab(context, Version::selected()?, |lab, checks| {
         scenarios::installs(lab)?;

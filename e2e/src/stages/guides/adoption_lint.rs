@@ -19,14 +19,14 @@ pub fn run(context: &Context) -> Result<Tally> {
             .check(name, process::run(name, command, LIMIT).and_then(|output| output.success(name)).map(drop))
     };
 
-    let mut scripts = pipeline::files(&context.root().join("e2e/adoption"))?;
+    let mut scripts = pipeline::files(&context.root().join("e2e/programs/adoption"))?;
     scripts.retain(|file| file.extension().is_some_and(|extension| extension == "sh"));
     check("ShellCheck", Command::new("shellcheck").args(scripts));
 
     let clients = context.root().join("e2e/compat/moves");
     check("Checkstyle", checkstyle::command(context)?.arg(clients.join("Application.java")));
 
-    let python = python::interpreter("example-linters", &context.root().join("e2e/service-accounts"))?;
+    let python = python::interpreter("example-linters", &context.root().join("e2e/data/service-accounts"))?;
     check("ruff", Command::new(python).args(["-m", "ruff", "check", "--no-cache"]).arg(&clients));
 
     for (source, module) in [("franz_go.go", "../franz-go"), ("sarama.go", "sarama-1.62")] {

@@ -1,5 +1,5 @@
 //! The stage `crds`: the custom resources against a real API server of each Kubernetes version. The CRDs and the chart
-//! are accepted without a warning, valid manifests get their defaults, and each manifest in `e2e/invalid` is rejected
+//! are accepted without a warning, valid manifests get their defaults, and each manifest in `e2e/data/invalid` is rejected
 //! with a message that names its field. The API server also judges which updates `ottla plan` must refuse.
 
 mod transitions;
@@ -39,12 +39,12 @@ fn check_all(context: &Context, api: &Api, mut check: impl FnMut(&str, Result<()
         return Ok(());
     }
 
-    let invalid = manifests(&context.root().join("e2e/invalid"))?;
+    let invalid = manifests(&context.root().join("e2e/data/invalid"))?;
     for (file, rejected) in invalid.iter().zip(api.rejects_all(&invalid)) {
         check(&format!("rejected: {}", name(file)), rejected);
     }
 
-    let valid = manifests(&context.root().join("e2e/valid"))?;
+    let valid = manifests(&context.root().join("e2e/data/valid"))?;
     for file in valid.into_iter().chain(manifests(&context.root().join("examples"))?) {
         check(&format!("accepted: {}", name(&file)), api.accepts(&file));
     }
@@ -61,7 +61,7 @@ fn check_all(context: &Context, api: &Api, mut check: impl FnMut(&str, Result<()
     Ok(())
 }
 
-/// A patch of a resource from `e2e/valid`. The patches are applied in order.
+/// A patch of a resource from `e2e/data/valid`. The patches are applied in order.
 struct Change {
     /// Kind and name.
     resource: &'static str,
@@ -350,7 +350,7 @@ impl Api<'_> {
 
     /// Argo CD compares such a list with Git's, without the CRD's defaults.
     fn acls(&self, context: &Context) -> Result<()> {
-        let file = context.root().join("e2e/valid/users.yaml");
+        let file = context.root().join("e2e/data/valid/users.yaml");
         let apply = ["apply", "--server-side", "-f", &file.to_string_lossy()];
         self.0.kubectl(&apply)?.success("kubectl apply --server-side")?;
 
@@ -365,7 +365,7 @@ impl Api<'_> {
 
     fn config_values(&self, context: &Context) -> Result<()> {
         // Server-side apply, which Argo CD and Flux use, has its own view of the schema.
-        let file = context.root().join("e2e/valid/config-values.yaml").display().to_string();
+        let file = context.root().join("e2e/data/valid/config-values.yaml").display().to_string();
         self.0.kubectl(&["apply", "--server-side", "-f", &file])?.success("kubectl apply --server-side")?;
 
         let topic = self.0.get(&["okt", "values"])?.context("no topic")?;

@@ -23,7 +23,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         .args(pipeline::files(&root.join(".github/workflows"))?)
         .arg(examples.join("github-actions.yaml"));
     let mut shellcheck = Command::new("shellcheck");
-    shellcheck.args([examples.join("images/run"), root.join("e2e/containers/engine.sh")]);
+    shellcheck.args([examples.join("images/run"), root.join("e2e/data/containers/engine.sh")]);
     shellcheck.args(pipeline::files(&examples.join("images/confluent"))?);
     let mut checkstyle = checkstyle::command(context)?;
     checkstyle.arg(examples.join("testcontainers/src"));
@@ -41,7 +41,8 @@ pub fn run(context: &Context) -> Result<Tally> {
 
     let mut files = pipeline::files(&examples)?;
     files.extend(
-        ["README.md", "docs/start/containers.md", "e2e/containers/common.yaml"].map(|file| root.join(file)),
+        ["README.md", "docs/start/containers.md", "e2e/data/containers/common.yaml"]
+            .map(|file| root.join(file)),
     );
     let mut outdated = Vec::new();
     for file in files {

@@ -13,7 +13,7 @@ use crate::harness::tally::{Checks, Tally};
 use crate::harness::toolchains::python;
 
 const LIMIT: Duration = Duration::from_secs(600);
-const TESTS: &str = "e2e/wheel";
+const TESTS: &str = "e2e/programs/wheel";
 const EXAMPLE: &str = "examples/pytest";
 
 pub fn run(context: &Context) -> Result<Tally> {

@@ -1,7 +1,7 @@
 //! The stage `gitops`: repeated applies, the chart as a subchart and installed twice, the example fleet, Flux's
 //! pruning and drift correction, and a platform that is slow or has policies.
 //!
-//! `OTTLA_RECORD=DIR` writes the resources whose health is checked to that directory, for `e2e/health`.
+//! `OTTLA_RECORD=DIR` writes the resources whose health is checked to that directory, for `e2e/data/health`.
 
 mod chart;
 mod flux;

@@ -8,6 +8,6 @@ use crate::harness::toolchains::go;
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    checks.check("go vet", go::vet(&context.root().join("e2e/gitops"), &["."]));
+    checks.check("go vet", go::vet(&context.root().join("e2e/programs/gitops"), &["."]));
     Ok(checks.tally())
 }

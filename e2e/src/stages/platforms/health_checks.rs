@@ -1,4 +1,4 @@
-//! The stage `health-checks`: the Argo CD health checks against the resources in `e2e/health`, which the stage `gitops`
+//! The stage `health-checks`: the Argo CD health checks against the resources in `e2e/data/health`, which the stage `gitops`
 //! recorded from a running operator. A file's name starts with the health that it must get.
 
 use std::collections::BTreeSet;
@@ -14,7 +14,9 @@ use crate::harness::tally::{Checks, Tally};
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let mut covered = BTreeSet::new();
-    for entry in fs::read_dir(context.root().join("e2e/health")).context("cannot list e2e/health")? {
+    for entry in
+        fs::read_dir(context.root().join("e2e/data/health")).context("cannot list e2e/data/health")?
+    {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let expected = name.split('-').next().unwrap_or_default();
@@ -35,7 +37,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         let suspended = ["KafkaCluster", "KafkaMirrorLink"].contains(&kind).then_some("Suspended");
         for health in ["Healthy", "Progressing", "Degraded"].into_iter().chain(suspended) {
             let case = format!("{health} {kind}");
-            checks.that(&case, covered.contains(&case), "e2e/health has no such resource");
+            checks.that(&case, covered.contains(&case), "e2e/data/health has no such resource");
         }
     }
 
@@ -45,7 +47,7 @@ pub fn run(context: &Context) -> Result<Tally> {
 
 /// Gives a recorded healthy cluster the reasons of `Ready` and `Available` that it has while nodes are down.
 fn outages(context: &Context, checks: &mut Checks) -> Result<()> {
-    let recorded = fs::read(context.root().join("e2e/health/Healthy-KafkaCluster-Ready.json"))?;
+    let recorded = fs::read(context.root().join("e2e/data/health/Healthy-KafkaCluster-Ready.json"))?;
     for (ready, available, has_been_ready, expected) in [
         ("Starting", "QuorumLost", true, "Degraded"),
         ("Starting", "PartitionsWithoutLeader", true, "Degraded"),

@@ -1,7 +1,7 @@
 //! The stage `pull-requests`: the shipped jobs of GitHub and GitLab on the example fleet, and the offline commands on
 //! rendered and on large input.
 //!
-//! `e2e/gitops/pull-requests.yaml` has a pull request for each mistake that docs/start/gitops.md warns of.
+//! `e2e/data/gitops/pull-requests.yaml` has a pull request for each mistake that docs/start/gitops.md warns of.
 
 mod input;
 
@@ -58,7 +58,7 @@ pub fn run(context: &Context) -> Result<Tally> {
 
     let tarball = tarball(context)?;
     let requests: Vec<PullRequest> =
-        yaml::from_str(&fs::read_to_string(context.root().join("e2e/gitops/pull-requests.yaml"))?)?;
+        yaml::from_str(&fs::read_to_string(context.root().join("e2e/data/gitops/pull-requests.yaml"))?)?;
     for request in &requests {
         let repository = request.commit(context)?;
 

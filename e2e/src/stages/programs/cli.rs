@@ -1,4 +1,4 @@
-//! The stage `cli`: runs `ottla` against one broker (`e2e/cli/steps.yaml`), a broker with unusual settings
+//! The stage `cli`: runs `ottla` against one broker (`e2e/data/cli/steps.yaml`), a broker with unusual settings
 //! (`special.yaml`), and three brokers (`cluster.yaml`).
 
 use std::path::Path;
@@ -20,7 +20,7 @@ const LIMIT: Duration = Duration::from_secs(120);
 
 /// Every step is a check.
 pub fn run(context: &Context) -> Result<Tally> {
-    let steps = Step::read(&context.root().join("e2e/cli/steps.yaml"))?;
+    let steps = Step::read(&context.root().join("e2e/data/cli/steps.yaml"))?;
     let mut checks = Checks::new();
     let broker = Broker::start(context, context.broker_kind(), &[])?;
     for step in &steps {
@@ -50,7 +50,7 @@ fn special(context: &Context, checks: &mut Checks) -> Result<()> {
     let dir = context.scratch("cli-special")?;
     let log_dirs = format!("{0}/a,{0}/b", dir.display());
     let broker = Broker::start(context, context.broker_kind(), &[("log.dirs", &log_dirs), (KEY, "3")])?;
-    for step in &Step::read(&context.root().join("e2e/cli/special.yaml"))? {
+    for step in &Step::read(&context.root().join("e2e/data/cli/special.yaml"))? {
         checks.check(&step.name, run_step(context, &broker.bootstrap(), &dir, step));
     }
 
@@ -65,7 +65,7 @@ fn special(context: &Context, checks: &mut Checks) -> Result<()> {
 
 /// Three brokers: healthy, then with one suspended for longer than its session timeout, then healthy again.
 fn cluster(context: &Context, up: &Up, dir: &Path, checks: &mut Checks) -> Result<()> {
-    let steps = Step::read(&context.root().join("e2e/cli/cluster.yaml"))?;
+    let steps = Step::read(&context.root().join("e2e/data/cli/cluster.yaml"))?;
     let bootstrap = up.text("/bootstrap")?;
     let mut run_steps = |when: &str| {
         for step in steps.iter().filter(|step| step.name.starts_with(&format!("{when}: "))) {

@@ -1,4 +1,4 @@
-//! The stage `console`: lints the pages, and runs the tests of `e2e/console` in headless Chromium.
+//! The stage `console`: lints the pages, and runs the tests of `e2e/programs/console` in headless Chromium.
 
 use std::process::Command;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::harness::tally::{Checks, Tally};
 use crate::harness::toolchains::{npm, require};
 
 const LIMIT: Duration = Duration::from_secs(600);
-const SOURCES: &str = "e2e/console";
+const SOURCES: &str = "e2e/programs/console";
 
 pub fn run(context: &Context) -> Result<Tally> {
     // Beside `ottla`, where `up` finds them.
@@ -28,7 +28,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             "eslint/bin/eslint.js",
             &[
                 "--config",
-                "e2e/console/eslint.config.js",
+                "e2e/programs/console/eslint.config.js",
                 "operator/console/web",
                 "examples/containers/testcontainers-node",
                 "e2e/compat/moves",
@@ -44,7 +44,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
 
     let chromium = require::find("chromium").context("chromium is not on the PATH")?;
-    let connect = Kafka::fetch("connect-jars", &context.root().join("e2e/connect/pom.xml"))?;
+    let connect = Kafka::fetch("connect-jars", &context.root().join("e2e/programs/connect/pom.xml"))?;
     let suites: &[&str] = if context.full() {
         &[
             "pages",

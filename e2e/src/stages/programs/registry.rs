@@ -1,4 +1,4 @@
-//! The stage `registry`: the schema registry under `ottla up`, with the clients and steps in `e2e/registry`.
+//! The stage `registry`: the schema registry under `ottla up`, with the clients and steps in `e2e/programs/registry`.
 
 mod manifests;
 
@@ -63,7 +63,7 @@ impl<'a> Suite<'a> {
     fn new(context: &'a Context) -> Result<Self> {
         // Beside `ottla`, where `up` finds them.
         context.programs_named(&["ottla-broker", "ottla-registry", "ottla-mirror"])?;
-        let sources = context.root().join("e2e/registry");
+        let sources = context.root().join("e2e/programs/registry");
         let interpreter = python::interpreter("registry-clients", &sources)?;
         Ok(Suite { context, sources, interpreter })
     }

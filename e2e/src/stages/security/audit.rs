@@ -1,4 +1,4 @@
-//! The stage `audit`: the events of Apache Kafka's tools, which `e2e/audit/steps.yaml` lists, and of the schema registry.
+//! The stage `audit`: the events of Apache Kafka's tools, which `e2e/programs/audit/steps.yaml` lists, and of the schema registry.
 //!
 //! The lines are also checked against the metadata log and OCSF's schemas, and searched for marked secrets.
 
@@ -24,7 +24,7 @@ use crate::harness::wait::eventually;
 use crate::harness::yaml;
 
 const LIMIT: Duration = Duration::from_secs(120);
-const SOURCES: &str = "e2e/audit";
+const SOURCES: &str = "e2e/programs/audit";
 const ALL_EVENTS: (&str, &str) = ("ottla.audit.events", "Changes,Logins,Denials,Access");
 /// A part of every secret in the steps.
 const MARK: &str = "MARKED";

@@ -23,7 +23,7 @@ pub fn run(context: &Context) -> Result<Tally> {
 
     check("Checkstyle", checkstyle::command(context)?.arg(examples.join("Produce.java")));
 
-    let python = python::interpreter("example-linters", &context.root().join("e2e/service-accounts"))?;
+    let python = python::interpreter("example-linters", &context.root().join("e2e/data/service-accounts"))?;
     let script = examples.join("produce.py");
     check("ruff", Command::new(&python).args(["-m", "ruff", "check", "--no-cache"]).arg(&script));
     check(

@@ -151,7 +151,7 @@ fn errors_use_manifest_terms_and_not_parser_terms() {
 fn local_validation_rejects_what_the_api_server_rejects() {
     let rules: String = crate::crds().map(|crd| crd.to_string()).concat();
     let mut count = 0;
-    for entry in std::fs::read_dir("../../e2e/invalid").unwrap() {
+    for entry in std::fs::read_dir("../../e2e/data/invalid").unwrap() {
         let file = entry.unwrap().path();
         let name = file.file_stem().unwrap().to_string_lossy().into_owned();
         let text = std::fs::read_to_string(&file).unwrap();
@@ -193,7 +193,7 @@ fn local_validation_rejects_what_the_api_server_rejects() {
 
 #[test]
 fn local_validation_accepts_what_the_api_server_accepts() {
-    for dir in ["e2e/valid", "examples"] {
+    for dir in ["e2e/data/valid", "examples"] {
         for entry in std::fs::read_dir(format!("../../{dir}")).unwrap() {
             let file = entry.unwrap().path();
             if file.is_dir() {

@@ -168,7 +168,7 @@ fn texts_are_escaped_as_java_unescapes_them() {
 
 /// The spec of the sample that has every security field, and facts for it.
 fn secured() -> (NodeSpec, LocalFacts) {
-    sample(include_str!("../../../../e2e/valid/secured.yaml"))
+    sample(include_str!("../../../../e2e/data/valid/secured.yaml"))
 }
 
 fn sample(manifest: &str) -> (NodeSpec, LocalFacts) {
@@ -227,7 +227,7 @@ ottla.authorizer.enforce=false
 
 #[test]
 fn a_minimum_tls_version_and_an_unverified_audience() {
-    let (spec, facts) = sample(include_str!("../../../../e2e/valid/tls-versions-and-any-audience.yaml"));
+    let (spec, facts) = sample(include_str!("../../../../e2e/data/valid/tls-versions-and-any-audience.yaml"));
     let text = server_properties(&spec, &facts).unwrap();
     let is_relevant = |line: &&str| line.contains("ssl.enabled.protocols") || line.contains("audience");
     let mut lines: Vec<&str> = text.lines().filter(is_relevant).collect();
@@ -302,7 +302,7 @@ delegation.token.secret.key=hunter2
 
 #[test]
 fn a_proxy_and_a_kms_key() {
-    let (spec, facts) = sample(include_str!("../../../../e2e/valid/remote-proxy-and-kms-key.yaml"));
+    let (spec, facts) = sample(include_str!("../../../../e2e/data/valid/remote-proxy-and-kms-key.yaml"));
     let text = server_properties(&spec, &facts).unwrap();
 
     assert_eq!(spec.version, 7);

@@ -39,7 +39,7 @@ fn the_examples_pass_and_what_the_api_server_refuses_does_not() {
     let errors = errors_in("examples").into_iter().flat_map(|(_, errors)| errors);
     assert_lines(&Vec::from_iter(errors), &[]);
 
-    let accepted = errors_in("e2e/invalid").into_iter().filter(|(_, errors)| errors.is_empty());
+    let accepted = errors_in("e2e/data/invalid").into_iter().filter(|(_, errors)| errors.is_empty());
     assert_lines(&Vec::from_iter(accepted.map(|(path, _)| path)), &[]);
 }
 

@@ -1,4 +1,4 @@
-//! The topics of `e2e/exactly-once/WordCount.java`, and the check of its results.
+//! The topics of `e2e/programs/exactly-once/WordCount.java`, and the check of its results.
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! The API server judges the Rust twins of the transition rules.
 //!
-//! For each update of `e2e/kubernetes/transitions.yaml`, a server-side dry run and `ottla plan` must name the same fields
+//! For each update of `e2e/data/kubernetes/transitions.yaml`, a server-side dry run and `ottla plan` must name the same fields
 //! with the same messages. Every rule of the CRDs that uses `oldSelf` must refuse at least one update.
 
 use std::collections::BTreeSet;
@@ -73,7 +73,7 @@ pub(super) fn compare(context: &Context, kubernetes: &Kubernetes) -> Result<()> 
 
 fn updates(context: &Context) -> Result<Vec<Update>> {
     let all: Vec<Cases> =
-        yaml::from_slice(&fs::read(context.root().join("e2e/kubernetes/transitions.yaml"))?)?;
+        yaml::from_slice(&fs::read(context.root().join("e2e/data/kubernetes/transitions.yaml"))?)?;
 
     let mut updates = Vec::new();
     for cases in &all {

@@ -1,4 +1,4 @@
-//! Scenarios of Docker Compose: the examples, and the files in `e2e/containers`.
+//! Scenarios of Docker Compose: the examples, and the files in `e2e/data/containers`.
 
 use std::process::Command;
 
@@ -51,7 +51,7 @@ pub fn three_brokers(context: &Context, engine: &Engine) -> Result<()> {
 }
 
 pub fn plaintext(context: &Context, engine: &Engine, name: &str, brokers: u8) -> Result<()> {
-    up(engine, &mut compose(context, engine, &format!("e2e/containers/{name}.yaml"))?)?;
+    up(engine, &mut compose(context, engine, &format!("e2e/data/containers/{name}.yaml"))?)?;
     Client::plaintext(engine).round_trip(brokers)
 }
 
@@ -68,7 +68,7 @@ pub fn ssl(context: &Context, engine: &Engine) -> Result<()> {
         stdout("keytool", keytool.args(["-storetype", "JKS", "-storepass", STORE_PASSWORD]))?;
     }
     stdout("chmod", Command::new("chmod").args(["-R", "a+rX"]).arg(&secrets))?;
-    up(engine, compose(context, engine, "e2e/containers/ssl.yaml")?.env("SECRETS", &secrets))?;
+    up(engine, compose(context, engine, "e2e/data/containers/ssl.yaml")?.env("SECRETS", &secrets))?;
 
     let store = |kind: &str| {
         format!(
@@ -82,7 +82,7 @@ pub fn ssl(context: &Context, engine: &Engine) -> Result<()> {
 }
 
 pub fn sasl(context: &Context, engine: &Engine) -> Result<()> {
-    up(engine, &mut compose(context, engine, "e2e/containers/sasl.yaml")?)?;
+    up(engine, &mut compose(context, engine, "e2e/data/containers/sasl.yaml")?)?;
     let client = |password: &str| {
         let properties = format!(
             "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=\

@@ -1,4 +1,4 @@
-//! A private Podman, which `e2e/containers/engine.sh` runs in namespaces of its own.
+//! A private Podman, which `e2e/data/containers/engine.sh` runs in namespaces of its own.
 
 use std::ffi::OsStr;
 use std::path::PathBuf;
@@ -30,7 +30,7 @@ impl Engine {
         std::fs::write(dir.join("config.json"), "{}")?;
 
         let mut bash = Command::new("bash");
-        bash.arg(context.root().join("e2e/containers/engine.sh")).arg(&dir);
+        bash.arg(context.root().join("e2e/data/containers/engine.sh")).arg(&dir);
         let mut service = Process::spawn("podman", &mut bash, &dir.join("service.log"))?;
         wait::until("Podman's API socket", START_LIMIT, || {
             ensure!(

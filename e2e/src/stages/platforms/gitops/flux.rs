@@ -16,9 +16,9 @@ use crate::harness::toolchains::go;
 
 const STEP_LIMIT: Duration = Duration::from_secs(600);
 
-/// The program in `e2e/gitops`.
+/// The program in `e2e/programs/gitops`.
 pub fn driver(lab: &Lab) -> Result<Command> {
-    let module = lab.context.root().join("e2e/gitops");
+    let module = lab.context.root().join("e2e/programs/gitops");
     let sources = ["flux.go", "delay.go"].map(|name| module.join(name));
     let mut driver = Command::new(go::build("gitops-driver", &module, &sources, go::BUILD)?);
     driver.env("KUBECONFIG", lab.kubernetes.kubeconfig());

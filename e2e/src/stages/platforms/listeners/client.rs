@@ -60,7 +60,7 @@ impl Site {
     pub fn client(&self, lab: &Lab, bootstrap: &str, topic: &str, authorities: &str) -> Result<Client> {
         let dir = lab.context.scratch("client")?;
         fs::write(dir.join("ca.crt"), authorities)?;
-        let sources = lab.context.root().join(Path::new("e2e/clients/listeners"));
+        let sources = lab.context.root().join(Path::new("e2e/programs/clients/listeners"));
         let java = lab.context.kafka()?.program("Exchange", &sources)?;
         let mut command = Command::new("unshare");
         command.current_dir(&self.dir).args(["--mount", "sh", "-c", WITH_RESOLVER, "sh"]);

@@ -51,7 +51,7 @@ pub fn exit_codes(context: &Context) -> Result<()> {
     for (arguments, exit, text) in [
         ("check -f examples/gitops/fleet/base", 0, "3 resources: 0 errors"),
         ("check -f examples/gitops/fleet", 1, "kubectl kustomize"),
-        ("check -f e2e/invalid/topic-policy-name.yaml", 3, "topic-policy-name.yaml:"),
+        ("check -f e2e/data/invalid/topic-policy-name.yaml", 3, "topic-policy-name.yaml:"),
         ("check -f LICENSE", 1, "LICENSE:"),
         ("plan --from examples/quickstart.yaml -f /dev/null", 1, "--allow-empty"),
         (

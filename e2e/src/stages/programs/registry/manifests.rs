@@ -64,7 +64,7 @@ pub(super) fn lifecycle(context: &Context) -> Result<()> {
 /// The link has nothing to copy, so the standby's registry itself would take the write.
 pub(super) fn standby(context: &Context) -> Result<()> {
     let dir = context.scratch("schemas")?;
-    let clusters = std::fs::read_to_string(context.root().join("e2e/registry/standby.yaml"))?;
+    let clusters = std::fs::read_to_string(context.root().join("e2e/programs/registry/standby.yaml"))?;
     let secured = "type: internal, tls: true, authentication: {type: scram-sha-512}";
     let manifest = clusters.replace("type: internal", secured)
         + "---\n{apiVersion: ottla.dev/v1alpha1, kind: KafkaSchema, metadata: {name: any}, \

@@ -1,6 +1,6 @@
 //! An application with exactly-once processing continues from any recovery point, and every balance stays right.
 //!
-//! The application is `e2e/transfers`, on Kafka's Java clients. Each of its transactions writes to three topics and
+//! The application is `e2e/programs/transfers`, on Kafka's Java clients. Each of its transactions writes to three topics and
 //! commits a group's offsets, and some abort. Points are requested at random times while it runs on three brokers. Each
 //! point is restored exactly into a new cluster, where the application processes the rest of the restored orders.
 
@@ -168,8 +168,8 @@ fn most_points_are_consistent(site: &BackupSite<'_>) -> Result<()> {
 
 impl Application {
     fn start(context: &Context) -> Result<Self> {
-        let mut java =
-            maker::jars(context)?.program("TransferClients", &context.root().join("e2e/transfers"))?;
+        let mut java = maker::jars(context)?
+            .program("TransferClients", &context.root().join("e2e/programs/transfers"))?;
         Ok(Self { driver: JavaDriver::start(context, "TransferClients", &mut java)? })
     }
 

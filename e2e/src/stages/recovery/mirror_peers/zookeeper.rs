@@ -24,8 +24,10 @@ struct OldCluster {
 
 impl OldCluster {
     fn start(context: &Context) -> Result<OldCluster> {
-        let jars =
-            Kafka::fetch("zookeeper-kafka-jars", &context.root().join("e2e/mirror/zookeeper/pom.xml"))?;
+        let jars = Kafka::fetch(
+            "zookeeper-kafka-jars",
+            &context.root().join("e2e/programs/mirror/zookeeper/pom.xml"),
+        )?;
         let dir = context.scratch("zookeeper")?;
         let ports = [Port::reserve()?, Port::reserve()?];
         let [zookeeper, address] =

@@ -63,7 +63,7 @@ pub(super) fn librdkafka(realms: &Realms<'_>, value: &str) -> Result<()> {
 
 pub(super) fn others(realms: &mut Realms<'_>) -> Result<()> {
     realms.check("librdkafka produces and consumes", librdkafka(realms, "from librdkafka"));
-    let module = realms.context.root().join("e2e/kerberos/franz-go");
+    let module = realms.context.root().join("e2e/programs/kerberos/franz-go");
     let topic = format!("{TOPIC}.franz-go");
     realms.broker.create_topic(&topic, 1, &[])?;
     let mut program =

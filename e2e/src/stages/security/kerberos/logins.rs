@@ -1,4 +1,4 @@
-//! The JVM of `e2e/kerberos`: Kafka's clients, and single logins whose outcome is visible.
+//! The JVM of `e2e/programs/kerberos`: Kafka's clients, and single logins whose outcome is visible.
 
 use std::cell::RefCell;
 use std::path::Path;
@@ -27,7 +27,8 @@ pub(super) struct Prepared(u32);
 
 impl Java {
     pub(super) fn start(context: &Context, config: &Path, clock_offset: Option<&str>) -> Result<Java> {
-        let mut java = context.kafka()?.program("KerberosClients", &context.root().join("e2e/kerberos"))?;
+        let mut java =
+            context.kafka()?.program("KerberosClients", &context.root().join("e2e/programs/kerberos"))?;
         java.env("JDK_JAVA_OPTIONS", format!("-Djava.security.krb5.conf={}", config.display()));
         if let Some(offset) = clock_offset {
             kdc::shift_clock(&mut java, offset)?;

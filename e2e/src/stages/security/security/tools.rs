@@ -1,4 +1,4 @@
-//! Runs the steps of `e2e/security/tools.yaml` with `kafka-acls`, `kafka-configs` and `ottla`.
+//! Runs the steps of `e2e/data/security/tools.yaml` with `kafka-acls`, `kafka-configs` and `ottla`.
 
 use anyhow::{Result, anyhow};
 
@@ -16,7 +16,7 @@ const READ_ATTEMPTS: usize = 20;
 pub(super) fn run(context: &Context, secured: &Secured, jvm: &mut Jvm, checks: &mut Checks) -> Result<()> {
     let placeholders = placeholders(secured)?;
     let bootstrap = secured.listeners.address("SASL_SSL").to_string();
-    for step in Step::read(&context.root().join("e2e/security/tools.yaml"))? {
+    for step in Step::read(&context.root().join("e2e/data/security/tools.yaml"))? {
         let arguments: Vec<&str> = step
             .args
             .split_whitespace()

@@ -12,7 +12,7 @@ use crate::harness::ottla::login::Login;
 use crate::harness::packaging::image;
 use crate::harness::wait::eventually;
 
-const MANIFEST: &str = "e2e/service-accounts/pod.yaml";
+const MANIFEST: &str = "e2e/data/service-accounts/pod.yaml";
 
 pub(super) struct Pod<'a> {
     store: Lab<'a>,

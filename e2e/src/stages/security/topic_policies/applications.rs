@@ -50,7 +50,7 @@ pub(super) fn run(context: &Context, checks: &mut Checks) -> Result<()> {
 
 /// Runs the example, with the workers and the connector of `examples/debezium.yaml` under the prefix `store.`.
 fn start_with_debezium(context: &Context, postgres: &Postgres, dir: &Path) -> Result<Up> {
-    let downloads = Kafka::fetch("connect-jars", &context.root().join("e2e/connect/pom.xml"))?;
+    let downloads = Kafka::fetch("connect-jars", &context.root().join("e2e/programs/connect/pom.xml"))?;
     let server = WebServer::start(Ipv4Addr::LOCALHOST, downloads.directory(), &dir.join("http.log"))?;
     std::os::unix::fs::symlink(exactly_once::jars(context)?.directory(), dir.join("libs"))?;
 

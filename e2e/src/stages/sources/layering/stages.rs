@@ -10,9 +10,13 @@ use regex::Regex;
 
 use super::files_matching;
 
-/// Comments, raw strings, a quote as a character, and strings.
+/// Comments and literals, whose text may look like a path.
 static NOT_CODE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r###"(?s)//[^\n]*|\bb?r##".*?"##|\bb?r#".*?"#|\bb?r"[^"]*"|'\\?"'|"(?:[^"\\]|\\.)*""###)
+    let comment = r"//[^\n]*";
+    let raw_string = "\\bb?r(?:##\".*?\"##|#\".*?\"#|\".*?\")";
+    let quote_character = r#"'\\?"'"#;
+    let string = r#""(?:[^"\\]|\\.)*""#;
+    Regex::new(&format!("(?s){comment}|{raw_string}|{quote_character}|{string}"))
         .expect("the pattern is valid")
 });
 static TOKEN: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\w+|::|\S").expect("the pattern is valid"));

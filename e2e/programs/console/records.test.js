@@ -6,7 +6,7 @@ import { test } from "node:test";
 
 import { call, column, eventually, file, inspect, inspectBothWidths, kafka, ottla, shows, up, visit } from "./support.js";
 
-const ready = await up("../../examples/schema-registry.yaml");
+const ready = await up("../../../examples/schema-registry.yaml");
 const { url } = ready.console;
 const cli = (args, input) => ottla([...args, "-b", ready.bootstrap], input);
 const registry = ["--schema-registry", ready.schemaRegistry.url];

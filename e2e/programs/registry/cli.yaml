@@ -1,4 +1,4 @@
-# Invocations of `ottla` with a schema registry, in the format of `../cli/steps.yaml`. Other suites share the
+# Invocations of `ottla` with a schema registry, in the format of `e2e/data/cli/steps.yaml`. Other suites share the
 # registry, so subjects and topics start with `cli-`, and the registry's defaults stay as they are.
 
 - name: "schemas: register a schema to refer to"

@@ -149,7 +149,7 @@ test("the list has types and versions, and two versions are compared", async (t)
 });
 
 test("a diff has the lines of both texts, for all short texts", async () => {
-  const { diffLines } = await import("../../operator/console/web/lib/diff.js");
+  const { diffLines } = await import("../../../operator/console/web/lib/diff.js");
   const texts = Array.from({ length: 63 }, (_, index) => [...(index + 1).toString(2).slice(1)]);
   for (const pair of texts.flatMap((before) => texts.map((after) => [before, after]))) {
     const lines = diffLines(...pair);

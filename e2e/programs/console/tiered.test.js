@@ -6,7 +6,7 @@ import { test } from "node:test";
 
 import { call, eventually, inspect, ottla, shows, up, visit } from "./support.js";
 
-const ready = await up("../../examples/tiered.yaml");
+const ready = await up("../../../examples/tiered.yaml");
 const { url } = ready.console;
 const cli = (args, input) => ottla([...args, "-b", ready.bootstrap], input);
 

@@ -6,7 +6,7 @@ import { test } from "node:test";
 
 import { call, column, eventually, inspect, ottla, serve, shows, up, visit } from "./support.js";
 
-const ready = await up("../../examples/backup.yaml");
+const ready = await up("../../../examples/backup.yaml");
 const { url } = ready.console;
 const bucket = `${ready.dataDir}/buckets/backup`;
 const backups = (...words) => ottla(["backups", ...words, "-b", ready.bootstrap]);

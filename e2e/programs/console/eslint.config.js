@@ -19,5 +19,5 @@ export default [
       ],
     },
   },
-  { files: ["e2e/console/**", "e2e/compat/moves/*.mjs"], languageOptions: { globals: globals.node } },
+  { files: ["e2e/programs/console/**", "e2e/compat/moves/*.mjs"], languageOptions: { globals: globals.node } },
 ];
