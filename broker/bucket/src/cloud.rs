@@ -8,9 +8,11 @@ mod proxy;
 mod secrets;
 mod settings;
 mod store;
+mod tcp;
 #[cfg(test)]
 mod tests;
 mod upload;
+mod upload_headers;
 
 use std::fmt;
 use std::ops::Range;

@@ -1,14 +1,13 @@
 //! HTTP/1.1 on reused connections, with the broker's TLS. It follows no redirect, and reads no proxy variable. The
 //! kernel sizes the buffers of its sockets.
 
-use std::net::ToSocketAddrs;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use credentials::{ReloadingTls, TlsSettings};
-use env::machine::{AddressTrial, ClientAuth, Tls, TlsPolicy, connect_tcp};
+use env::machine::{AddressTrial, ClientAuth, Tls, TlsPolicy};
 use env::{BucketError, WHOLE_OBJECT_BYTES_MAX};
 use hyper::body::Incoming;
 use hyper::client::conn::http1::{Builder, SendRequest};
@@ -21,17 +20,15 @@ use object_store::client::{
 };
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 
 use super::body::{self, PartSizes};
 use super::error::{BoxError, ErrorResponse, classify, unavailable};
 use super::progress::SocketMeter;
 use super::proxy::Proxy;
-use super::upload::{CrcConfirmed, UploadHeaders};
-use crate::blocking;
+use super::tcp::{connect, without_brackets};
+use super::upload_headers::{CrcConfirmed, UploadHeaders};
 
-const CONNECT_LIMIT: Duration = Duration::from_secs(5);
 /// S3 closes a connection that is idle for 20 seconds.
 const IDLE_MAX: Duration = Duration::from_secs(15);
 const BUFFER_BYTES_MAX: usize = 128 << 10;
@@ -190,20 +187,6 @@ fn range_bytes(request: &HttpRequest) -> Option<u64> {
     let (first, last) =
         request.headers().get(RANGE)?.to_str().ok()?.strip_prefix("bytes=")?.split_once('-')?;
     last.parse::<u64>().ok()?.checked_sub(first.parse().ok()?)?.checked_add(1)
-}
-
-/// A URL has an IPv6 address in brackets.
-fn without_brackets(host: &str) -> &str {
-    host.trim_matches(['[', ']'])
-}
-
-pub(super) async fn connect(host: &str, port: u16) -> Result<TcpStream, BoxError> {
-    let host = without_brackets(host).to_owned();
-    let addresses = blocking::run(move || (host, port).to_socket_addrs()).await??;
-    match tokio::time::timeout(CONNECT_LIMIT, connect_tcp(addresses.collect())).await {
-        Ok(connected) => Ok(connected?),
-        Err(_) => Err(format!("no connection within {CONNECT_LIMIT:?}").into()),
-    }
 }
 
 async fn handshake(

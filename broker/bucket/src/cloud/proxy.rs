@@ -13,7 +13,7 @@ use tokio::net::TcpStream;
 use url::Url;
 
 use super::error::unavailable;
-use super::http::connect;
+use super::tcp::connect;
 use crate::PROXY;
 
 const RESPONSE_BYTES_MAX: usize = 16 << 10;

@@ -18,7 +18,7 @@ use super::http::Http;
 use super::proxy::Proxy;
 use super::secrets::{GOOGLE_KEY, Secrets};
 use super::settings::{Provider, Settings, Source};
-use super::upload::Checksum;
+use super::upload_headers::Checksum;
 use crate::AZURE_ACCOUNT;
 
 pub(super) trait Objects: ObjectStore + PaginatedListStore {}

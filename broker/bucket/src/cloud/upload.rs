@@ -1,63 +1,22 @@
-//! The headers of an upload: a checksum that the store verifies, and the KMS key.
+//! Uploads an object with a checksum that the store verifies, and with the KMS key.
 //!
 //! CRC-32C costs a small fraction of MD5, but not every store has it. Google gets CRC-32C, and Azure MD5. A store with
 //! S3's API gets both at first. If its response repeats the CRC, it gets only that from then on; if it ignores or
 //! refuses the CRC, only MD5. Object Lock accepts either.
-//!
-//! `object_store` cannot send these headers. They travel as an extension of its request, which is then signed again.
-
-use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use hyper::HeaderMap;
-use hyper::header::AUTHORIZATION;
 use md5::{Digest, Md5};
-use object_store::aws::{AwsAuthorizer, AwsCredential};
-use object_store::azure::{AzureAuthorizer, AzureCredential};
-use object_store::client::HttpRequest;
 use object_store::path::Path;
 use object_store::{PutMode, PutOptions, PutPayload, PutResult};
 
 use super::error::{self, BoxError};
 use super::settings::{Provider, Settings};
 use super::store::{Credentials, Store};
+use super::upload_headers::{Checksum, CrcConfirmed, S3_CRC32C, Signer, UploadHeaders};
 use crate::blocking;
 
-const S3_CRC32C: &str = "x-amz-checksum-crc32c";
 /// A larger upload is hashed on another thread.
 const INLINE_BYTES_MAX: usize = 32 << 10;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Checksum {
-    Md5,
-    S3Crc32c,
-    GoogleCrc32c,
-}
-
-/// The extension of an upload's request.
-#[derive(Clone)]
-pub(super) struct UploadHeaders {
-    headers: Vec<(&'static str, String)>,
-    signer: Signer,
-}
-
-#[derive(Clone)]
-enum Signer {
-    S3 {
-        credential: Arc<AwsCredential>,
-        region: String,
-    },
-    Azure {
-        credential: Arc<AzureCredential>,
-        account: String,
-    },
-    /// Google's bearer token does not depend on the headers.
-    Google,
-}
-
-/// The extension of a response that repeats the upload's CRC-32C.
-#[derive(Clone, Copy)]
-pub(super) struct CrcConfirmed;
 
 impl Store {
     pub(super) async fn put(
@@ -120,34 +79,6 @@ impl Store {
             }
             Credentials::Google => Signer::Google,
         })
-    }
-}
-
-impl UploadHeaders {
-    /// Adds the headers, and replaces the signature.
-    pub(super) fn apply(self, request: &mut HttpRequest) -> Result<(), BoxError> {
-        for (name, value) in self.headers {
-            request.headers_mut().insert(name, value.parse()?);
-        }
-
-        match self.signer {
-            Signer::S3 { credential, region } => {
-                let authorizer = AwsAuthorizer::new(&credential, "s3", &region).with_sign_payload(false);
-                authorizer.try_authorize(request, None)?;
-            }
-            Signer::Azure { credential, account } => {
-                request.headers_mut().remove(AUTHORIZATION);
-                AzureAuthorizer::new(&credential, &account).try_authorize(request)?;
-            }
-            Signer::Google => {}
-        }
-        Ok(())
-    }
-}
-
-impl CrcConfirmed {
-    pub(super) fn from_response(headers: &HeaderMap) -> Option<Self> {
-        headers.contains_key(S3_CRC32C).then_some(Self)
     }
 }
 
