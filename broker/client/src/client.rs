@@ -23,6 +23,7 @@ use wire::metadata_request::{MetadataRequest, MetadataRequestTopic};
 pub(crate) use calls::{Outcomes, Route};
 pub use pool::Lane;
 
+use crate::error::Subject;
 use crate::metadata::{Metadata, Topic};
 use crate::retry::{Attempts, LastRetried, RECEIVING_PAUSE_MAX};
 use crate::{ClientConfig, ClientError, Connection};
@@ -194,8 +195,7 @@ impl<E: Env> Client<E> {
         if let Some(error) = errors.into_iter().next() {
             return Err(error);
         }
-        let unknown =
-            || ClientError::broker(format!("topic {name}"), ErrorCode::UnknownTopicOrPartition.code());
+        let unknown = || ClientError::broker(Subject::topic(name), ErrorCode::UnknownTopicOrPartition.code());
         self.metadata().topics.get(name).cloned().ok_or_else(unknown)
     }
 
@@ -245,7 +245,7 @@ impl<E: Env> Client<E> {
             .topics
             .iter()
             .filter_map(|topic| {
-                let subject = || format!("topic {}", topic.name.as_deref().unwrap_or_default());
+                let subject = || Subject::topic(topic.name.as_deref().unwrap_or_default());
                 ClientError::check(subject, topic.error_code, None).err()
             })
             .collect();

@@ -2,13 +2,80 @@
 
 use std::time::Duration;
 
-use model::ErrorCode;
+use model::{ErrorCode, TopicPartition};
+
+/// What a broker's error is about. It displays as in `topic orders` or `partition orders-3`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Subject {
+    /// A topic, by its name, or by its id if the request had only that.
+    Topic(String),
+    /// One partition of a topic.
+    Partition(TopicPartition),
+    /// A group, by its id.
+    Group(String),
+    /// The committed offsets of the group with this id.
+    GroupOffsets(String),
+    /// Anything else. The text is only for the message, and no caller may parse it.
+    Other(String),
+}
+
+impl Subject {
+    /// The topic with this name or id.
+    pub fn topic(name: impl std::fmt::Display) -> Self {
+        Self::Topic(name.to_string())
+    }
+
+    /// This partition.
+    pub fn partition(partition: &TopicPartition) -> Self {
+        Self::Partition(partition.clone())
+    }
+
+    /// The group with this id.
+    pub fn group(id: impl std::fmt::Display) -> Self {
+        Self::Group(id.to_string())
+    }
+
+    /// The topic that the error is about, also if it names only one partition.
+    pub fn topic_name(&self) -> Option<&str> {
+        match self {
+            Self::Topic(name) => Some(name),
+            Self::Partition(partition) => Some(&partition.topic),
+            Self::Group(_) | Self::GroupOffsets(_) | Self::Other(_) => None,
+        }
+    }
+
+    /// The group that the error is about, also if it names only its offsets.
+    pub fn group_id(&self) -> Option<&str> {
+        match self {
+            Self::Group(id) | Self::GroupOffsets(id) => Some(id),
+            Self::Topic(_) | Self::Partition(_) | Self::Other(_) => None,
+        }
+    }
+}
+
+impl From<String> for Subject {
+    fn from(text: String) -> Self {
+        Self::Other(text)
+    }
+}
+
+impl std::fmt::Display for Subject {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Topic(name) => write!(f, "topic {name}"),
+            Self::Partition(partition) => write!(f, "partition {partition}"),
+            Self::Group(id) => write!(f, "group {id}"),
+            Self::GroupOffsets(id) => write!(f, "offsets of group {id}"),
+            Self::Other(text) => f.write_str(text),
+        }
+    }
+}
 
 /// An error code that a broker returned for one resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerError {
-    /// The resource, such as `topic orders` or `partition orders-3`.
-    pub subject: String,
+    /// The resource.
+    pub subject: Subject,
     /// The code.
     pub code: ErrorCode,
     /// The broker's error message, if the API has a field for it.
@@ -144,15 +211,15 @@ pub enum RetryClass {
 
 impl ClientError {
     /// An error code about `subject`; `Ok` for `NONE`.
-    pub fn check(
-        subject: impl FnOnce() -> String,
+    pub fn check<S: Into<Subject>>(
+        subject: impl FnOnce() -> S,
         code: i16,
         message: Option<&str>,
     ) -> Result<(), ClientError> {
         match ErrorCode::from_code(code) {
             ErrorCode::None => Ok(()),
             code => Err(ClientError::Broker(BrokerError {
-                subject: subject(),
+                subject: subject().into(),
                 code,
                 message: message.map(str::to_owned),
             })),
@@ -160,7 +227,7 @@ impl ClientError {
     }
 
     /// An error code about `subject`.
-    pub(crate) fn broker(subject: String, code: i16) -> ClientError {
+    pub(crate) fn broker(subject: Subject, code: i16) -> ClientError {
         ClientError::Broker(BrokerError { subject, code: ErrorCode::from_code(code), message: None })
     }
 

@@ -32,6 +32,7 @@ pub use self::records::{FetchedPartition, FetchedRecords};
 
 use crate::admin::OffsetSpec;
 use crate::client::Lane;
+use crate::error::Subject;
 use crate::{Client, ClientError, RetryClass};
 use state::{FetchState, Position};
 
@@ -329,7 +330,7 @@ impl<E: Env> Fetcher<E> {
             state.not_before = not_before;
             let times = (began, self.client.env().now());
             let limit = self.config.retry_timeout;
-            let coded = |code: ErrorCode| ClientError::broker(format!("partition {partition}"), code.code());
+            let coded = |code: ErrorCode| ClientError::broker(Subject::partition(&partition), code.code());
             let error = match (&refreshed, known) {
                 (Err(error), _) if limit.is_some() && error.retry_class() != RetryClass::Never => {
                     state.retry(error.clone(), times, limit)
@@ -464,7 +465,7 @@ impl<E: Env> Fetcher<E> {
         }
 
         if data.error_code != 0 {
-            let error = ClientError::broker(format!("partition {partition}"), data.error_code);
+            let error = ClientError::broker(Subject::partition(&partition), data.error_code);
             return self.on_error(partition, error, fetched);
         }
 

@@ -31,6 +31,7 @@ pub use ranked::{Rank, RankedMember};
 
 use crate::admin::Committer;
 use crate::client::{Lane, Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError, OffsetCommit};
 use assignor::Subscriber;
 
@@ -314,8 +315,8 @@ impl<E: Env> GroupMember<E> {
         Route::Coordinator(&self.config.group_id, Lane::Group)
     }
 
-    fn subject(&self) -> String {
-        format!("group {}", self.config.group_id)
+    fn subject(&self) -> Subject {
+        Subject::group(&self.config.group_id)
     }
 
     fn stop_heartbeats(&mut self) {
@@ -396,7 +397,7 @@ impl<E: Env> Heartbeats<E> {
         let session_timeout = self.config.session_timeout;
         let limit = self.client.config().request_timeout_within(session_timeout).min(session_timeout);
         let response = self.client.call_once(route, i16::MAX, build, limit).await?;
-        ClientError::check(|| format!("group {}", self.config.group_id), response.error_code, None)
+        ClientError::check(|| Subject::group(&self.config.group_id), response.error_code, None)
     }
 }
 

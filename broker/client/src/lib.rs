@@ -50,7 +50,7 @@ pub use connection::{
     ApiVersions, Connection, ConnectionConfig, Response, Sasl, TicketSource, TokenSource, Tunnels,
 };
 pub use consumer::{Consumer, ConsumerConfig, StartAt};
-pub use error::{BrokerError, ClientError, RetryClass};
+pub use error::{BrokerError, ClientError, RetryClass, Subject};
 pub use failure_streak::FailureStreak;
 pub use fetcher::{Fetched, FetchedPartition, FetchedRecords, Fetcher, FetcherConfig, IsolationLevel};
 pub use group::{Assignment, Assignor, GroupConfig, GroupMember, GroupStatus, Rank, RankedMember};

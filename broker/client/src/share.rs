@@ -13,6 +13,7 @@ use std::time::Duration;
 use env::Env;
 use model::{ErrorCode, Instant, NodeId, PartitionIndex, TopicPartition, Uuid};
 
+use crate::error::Subject;
 use crate::{Client, ClientError, Lane, RetryClass};
 pub use acquired::Acquired;
 use membership::Membership;
@@ -194,7 +195,7 @@ impl<E: Env> ShareConsumer<E> {
                 by_leader.entry(leader).or_default().insert(key, partition);
             } else {
                 let code = ErrorCode::LeaderNotAvailable.code();
-                self.note_failure(key, ClientError::broker(format!("partition {partition}"), code));
+                self.note_failure(key, ClientError::broker(Subject::partition(&partition), code));
             }
         }
         Ok(by_leader)

@@ -35,7 +35,7 @@ fuzz_target!(init: seeds::authentication(), |input: &[u8]| {
         }
         6 => {
             let _ = MappingRules::parse(first).map(|rules| rules.apply(second));
-            let _ = plan::service_accounts::key_file(first, second);
+            let _ = plan::objects::service_accounts::key_file(first, second);
         }
         7 => drop((CertificateIdentity::parse(input), Serial::parse_list(&text), text.parse::<model::Subnet>())),
         _ => {

@@ -4,7 +4,8 @@
 
 use admin::connect::Redacted;
 use libfuzzer_sys::fuzz_target;
-use plan::connectors::{Instance, Live, LiveStatus, Redactor, summary};
+use plan::kinds::connectors::{Instance, Live, LiveStatus, summary};
+use plan::rules::redact::Redactor;
 
 fuzz_target!(|input: &[u8]| {
     const PASSWORD: &str = "zq-81";

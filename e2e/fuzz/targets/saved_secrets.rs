@@ -4,8 +4,8 @@
 
 use libfuzzer_sys::fuzz_target;
 use ottla_fuzz::seeds;
-use plan::secret_backup::{CAS_ENTRY, Cipher};
-use plan::users::SavedCredentials;
+use plan::kinds::users::SavedCredentials;
+use plan::objects::secret_backup::{CAS_ENTRY, Cipher};
 
 const STORED: &[u8] = b"OTSB1original\n0123456789ab and a ciphertext with its tag";
 const CREDENTIALS: &[u8] = br#"{"data":{"password":"p"},"renewal":"1","certificates":[]}"#;

@@ -3,8 +3,8 @@
 use client::{Client, ClientError};
 use env::Env;
 use model::ErrorCode;
-use plan::connect::KafkaConnect;
-use plan::managed::Verdict;
+use plan::kinds::connect::ManagedConnect;
+use plan::objects::verdict::Verdict;
 
 use crate::{acls_of, lacks_authorizer};
 
@@ -14,7 +14,7 @@ use crate::{acls_of, lacks_authorizer};
 /// The ACLs cannot be read.
 pub async fn missing_connect_rights<E: Env>(
     client: &Client<E>,
-    connect: &KafkaConnect,
+    connect: &ManagedConnect,
     name: &str,
 ) -> Result<Option<Verdict>, ClientError> {
     let mut acls = match client.describe_acls(&acls_of(name)).await {

@@ -1,6 +1,6 @@
 //! Reads and changes what Kafka stores for a principal, for the operator and for `ottla up`.
 //!
-//! Invariant: carries out the changes of `plan::users` and decides none; knows no Kubernetes. A `name` is a principal
+//! Invariant: carries out the changes of `plan::kinds::users` and decides none; knows no Kubernetes. A `name` is a principal
 //! without `User:`.
 
 mod connect;
@@ -13,8 +13,8 @@ use api::UserPart;
 use client::{Client, ClientError, QuotaEntity, ScramChange, Standing, StoredCredentials, first_error};
 use env::Env;
 use model::ErrorCode;
-use plan::unmanaged::{StoredAccess, user_of};
-use plan::users::{Account, Changes, ITERATIONS};
+use plan::kinds::unmanaged::{StoredAccess, user_of};
+use plan::kinds::users::{Account, Changes, ITERATIONS};
 use security::acl::{Acl, AclFilter, Permission};
 use security::quota::QuotaKind;
 use security::scram::ScramMechanism;

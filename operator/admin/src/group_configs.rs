@@ -1,11 +1,11 @@
-//! Reads the configs of groups and the state of their dead-letter queues, as `plan::groups` needs them.
+//! Reads the configs of groups and the state of their dead-letter queues, as `plan::kinds::groups` needs them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::{Client, ClientError, ConfigEntry, ConfigResource, OffsetKind};
 use env::Env;
 use model::ErrorCode;
-use plan::groups::{Configs, LiveQueue, QUEUE_ENABLE_KEY, QUEUE_TOPIC_KEY};
+use plan::kinds::groups::{Configs, LiveQueue, QUEUE_ENABLE_KEY, QUEUE_TOPIC_KEY};
 
 /// The configs that are set on a group, which need not exist.
 ///

@@ -28,4 +28,4 @@ pub fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-pub use plan::state_topics;
+pub use plan::rules::state_topics;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use client::{AlterConfig, Client, ConfigResource, ConfigSource, CreateTopic, CreatedTopic};
 use env::Env;
-use plan::topics::{RISK_KEYS, risks};
+use plan::kinds::topics::{RISK_KEYS, risks};
 
 /// The warnings about a topic that was created or validated. A user who may not describe its configs is not told the
 /// inherited ones.

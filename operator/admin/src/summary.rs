@@ -17,7 +17,7 @@ pub fn summarize(cluster: &Value, objects: &Objects) -> Value {
     let is_own_pod = |pod: &&Value| {
         !is_external(cluster)
             && pod["metadata"]["namespace"] == *namespace
-            && pod["metadata"]["labels"][plan::cluster::CLUSTER] == *name
+            && pod["metadata"]["labels"][plan::objects::labels::CLUSTER] == *name
     };
     let nodes: Option<Vec<Value>> =
         objects.pods.as_ref().ok().map(|pods| pods.iter().filter(is_own_pod).map(node).collect());

@@ -5,8 +5,8 @@ use api::{TopicRestoreStatus, Violation};
 use client::{Client, ClientError, Recovery, RemoteSelection, TopicRestore, TopicRestoreState};
 use env::Env;
 use model::{TimestampMs, Uuid};
-use plan::topics::Topic;
-use plan::topics::restore::{LiveRestore, requester};
+use plan::kinds::topics::restore::{LiveRestore, requester};
+use plan::objects::topic::Topic;
 
 /// The request of `owner` for the topic with this name.
 ///

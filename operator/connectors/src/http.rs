@@ -9,7 +9,7 @@ use credentials::{Lookup, ReloadingTls, TlsSettings};
 use env::machine::{ClientAuth, Tls};
 use http_client::header::{ACCEPT, CONTENT_TYPE, HOST};
 use http_client::{Connection, Method, Request, Response, Uri};
-use plan::users::Secret;
+use plan::objects::secret::Secret;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::time::timeout;

@@ -1,6 +1,6 @@
 //! Reads and changes connectors through Kafka Connect's REST API, for the operator, `ottla up` and `ottla connectors`.
 //!
-//! Invariant: carries out the plan of [`plan::connectors`], logs nothing and knows no Kubernetes.
+//! Invariant: carries out the plan of [`plan::kinds::connectors`], logs nothing and knows no Kubernetes.
 
 mod http;
 mod reconcile;

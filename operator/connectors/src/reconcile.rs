@@ -1,8 +1,8 @@
 //! Carries out the plan of one `KafkaConnector`.
 
 use jiff::Timestamp;
-use plan::connectors::{
-    Config, ConnectorError, ConnectorOutcome, KafkaConnector, Live, Plan, RestartScope, Step, Workers,
+use plan::kinds::connectors::{
+    Config, ConnectorError, ConnectorOutcome, Live, ManagedConnector, Plan, RestartScope, Step, Workers,
 };
 
 use crate::{Connect, Error};
@@ -24,7 +24,7 @@ impl Connect {
     /// Makes the connector match its resource. `listed` is its entry in [`Connect::list`].
     pub async fn reconcile(
         &self,
-        connector: &KafkaConnector,
+        connector: &ManagedConnector,
         listed: Option<&Live>,
         workers: &Workers,
         clock: impl Fn() -> Timestamp,
@@ -47,7 +47,7 @@ impl Connect {
     }
 
     /// Deletes the connector of a resource, unless it is someone else's.
-    pub async fn release(&self, connector: &KafkaConnector) -> Result<(), Error> {
+    pub async fn release(&self, connector: &ManagedConnector) -> Result<(), Error> {
         match self.get(&connector.name).await? {
             Some(live) if connector.owns(&live) => self.delete(&connector.name).await,
             _ => Ok(()),
@@ -57,7 +57,7 @@ impl Connect {
     /// Makes no request for a connector that is listed and unchanged.
     async fn observe(
         &self,
-        connector: &mut KafkaConnector,
+        connector: &mut ManagedConnector,
         listed: Option<&Live>,
     ) -> Result<Option<Live>, Error> {
         if connector.current_spec_applied_at().is_none() {
@@ -71,7 +71,7 @@ impl Connect {
 
     async fn carry_out(
         &self,
-        connector: &KafkaConnector,
+        connector: &ManagedConnector,
         plan: &Plan,
         config: &Config,
     ) -> Result<(), ConnectorError> {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::ConnectorState;
 use http_client::Method;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use plan::connectors::{Config, Live};
+use plan::kinds::connectors::{Config, Live};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Value, json};

@@ -10,8 +10,8 @@ use std::time::Duration;
 use client::{Client, ClientConfig};
 use env::{Env, machine::Machine};
 use model::{Instant, NodeId};
-use plan::service_accounts::LocalIssuer;
-use plan::users::{ClusterFacts, UserRegistry};
+use plan::kinds::users::{ClusterFacts, UserRegistry};
+use plan::objects::service_accounts::LocalIssuer;
 use render::{
     Address, CONTROLLER_LISTENER, ListenerFile, LocalFacts, NodeRole, NodeSpec, REGISTRY_LISTENER,
     REPLICATION_LISTENER, RegistryFacts,
@@ -201,7 +201,7 @@ impl LocalCluster {
         }?;
 
         let namespace = self.resources.cluster.metadata.namespace.as_deref().unwrap_or_default();
-        Ok(client.on_behalf_of(&plan::attribution::declared("KafkaCluster", namespace, self.name())))
+        Ok(client.on_behalf_of(&plan::objects::attribution::declared("KafkaCluster", namespace, self.name())))
     }
 
     /// If the broker exited because it rejected a key of `spec.config`, reports the error at that key in the manifest.

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use api::{FileError, Place};
 use client::ClientError;
-use plan::managed::Verdict;
+use plan::objects::verdict::Verdict;
 
 /// Why a cluster failed to start or to keep running.
 #[derive(Debug, thiserror::Error)]

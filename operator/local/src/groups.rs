@@ -5,8 +5,8 @@ use api::{FileError, Place};
 use client::{Client, ClientError, ConfigResource};
 use env::machine::Machine;
 use plan::Health;
-use plan::groups::KafkaGroup;
-use plan::managed::Grants;
+use plan::kinds::groups::ManagedGroup;
+use plan::rules::grants::Grants;
 use serde::Serialize;
 
 use crate::UpError;
@@ -21,10 +21,12 @@ pub struct ReadyGroup {
 }
 
 /// Checks the groups of one cluster.
-pub(crate) fn declared(groups: Vec<(api::KafkaGroup, Place)>) -> Result<Vec<(KafkaGroup, Place)>, FileError> {
-    let mut declared: Vec<(KafkaGroup, Place)> = Vec::new();
+pub(crate) fn declared(
+    groups: Vec<(api::KafkaGroup, Place)>,
+) -> Result<Vec<(ManagedGroup, Place)>, FileError> {
+    let mut declared: Vec<(ManagedGroup, Place)> = Vec::new();
     for (group, place) in groups {
-        let mut group = KafkaGroup::declared(&group);
+        let mut group = ManagedGroup::declared(&group);
         // Grants apply only on Kubernetes.
         group.spec.cluster_namespace = None;
 
@@ -45,13 +47,16 @@ pub(crate) fn declared(groups: Vec<(api::KafkaGroup, Place)>) -> Result<Vec<(Kaf
 /// Applies the configs. Runs after the features and the topics, which a dead-letter queue needs.
 pub(crate) async fn reconcile(
     client: &Client<Machine>,
-    groups: &[(KafkaGroup, Place)],
+    groups: &[(ManagedGroup, Place)],
     note: impl Fn(String),
 ) -> Result<Vec<ReadyGroup>, UpError> {
     let mut ready = Vec::new();
     for (group, place) in groups {
-        let client =
-            &client.on_behalf_of(&plan::attribution::declared("KafkaGroup", &group.namespace, &group.name));
+        let client = &client.on_behalf_of(&plan::objects::attribution::declared(
+            "KafkaGroup",
+            &group.namespace,
+            &group.name,
+        ));
         let live = group_configs::read(client, group.group_id()).await?;
         let changes = group.changes(&live);
         let applied = client.set_configs(ConfigResource::group(group.group_id()), &changes).await;

@@ -1,4 +1,4 @@
-//! Mirror links as the manifest declares them, by the same plan as on Kubernetes ([`plan::links`]).
+//! Mirror links as the manifest declares them, by the same plan as on Kubernetes ([`plan::kinds::links`]).
 //!
 //! A link's file, credentials and logs are in `links/<id>` of its target's data directory, or of the first cluster's if
 //! the target is not in the manifest. Its progress and state are in the target, as on Kubernetes.
@@ -14,7 +14,7 @@ use std::path::PathBuf;
 use api::kafka_mirror_link::{LinkState, Side};
 use env::{Env, machine::Machine};
 use model::Instant;
-use plan::links::Connection;
+use plan::kinds::links::Connection;
 use serde::Serialize;
 
 use crate::cluster::LocalCluster;
@@ -103,8 +103,11 @@ pub(crate) async fn start(
         if let Some(target) = link.cluster(Side::Target, clusters)
             && spec.settings.wants(LinkState::FailedOver)
         {
-            let attribution =
-                plan::attribution::declared("KafkaMirrorLink", &link.resource.namespace, &link.resource.name);
+            let attribution = plan::objects::attribution::declared(
+                "KafkaMirrorLink",
+                &link.resource.namespace,
+                &link.resource.name,
+            );
             let client = target.admin(env, deadline.saturating_since(env.now()))?.on_behalf_of(&attribution);
             let selects = |topic: &str| spec.settings.state_of(topic) == LinkState::FailedOver;
             mirror::fail_over(&client, &link.resource.id(), selects).await?;

@@ -8,7 +8,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use api::{FileError, KafkaCluster, Place, RemoteStorage};
 use client::{Client, RemoteSelection};
 use env::{Env, machine::Machine};
-use plan::topics::Tiering;
+use plan::rules::tiering::Tiering;
 use render::NodeRemote;
 
 use crate::UpError;

@@ -62,9 +62,9 @@ pub(crate) struct Resources {
     /// Its users by the names of their directories.
     pub(crate) users: BTreeMap<String, User>,
     /// The groups whose configs it declares.
-    pub(crate) groups: Vec<(plan::groups::KafkaGroup, Place)>,
+    pub(crate) groups: Vec<(plan::kinds::groups::ManagedGroup, Place)>,
     /// Its schemas, each after those that it refers to.
-    pub(crate) schemas: Vec<(plan::schemas::KafkaSchema, Place)>,
+    pub(crate) schemas: Vec<(plan::kinds::schemas::ManagedSchema, Place)>,
     /// Its `KafkaConnect`s, with their connectors.
     pub(crate) connects: Vec<crate::connect::Declared>,
     /// What its listeners take from the Secrets of the file, by their names.
@@ -78,7 +78,7 @@ pub(crate) struct Resources {
 /// A topic of the manifest.
 #[derive(Clone, Debug)]
 pub(crate) struct Topic {
-    pub(crate) desired: plan::topics::Topic,
+    pub(crate) desired: plan::objects::topic::Topic,
     /// What it is restored from if it does not exist.
     pub(crate) restore: Option<Box<api::TopicRestore>>,
     /// The name of its `KafkaTopic`.
@@ -117,7 +117,7 @@ impl Declared {
     fn from_manifest(manifest: api::Manifest) -> Result<Self, Vec<FileError>> {
         for Document { resource, place, .. } in &manifest.documents {
             let all = manifest.documents.iter().map(|document| &document.resource);
-            plan::secret_access::check_declared(resource, all)
+            plan::kinds::declared_secrets::check_declared(resource, all)
                 .map_err(|verdict| vec![crate::error::at_field(place, &verdict)])?;
         }
 
@@ -310,7 +310,7 @@ impl Resources {
         let topic = Topic {
             desired: spec.into(),
             restore: spec.restore.clone(),
-            attribution: plan::attribution::declared("KafkaTopic", namespace, &resource_name),
+            attribution: plan::objects::attribution::declared("KafkaTopic", namespace, &resource_name),
             resource_name,
             ignored_fields: ignored_fields.collect(),
             place,
@@ -349,7 +349,9 @@ impl Resources {
         if !self.cluster.spec.bootstrap_services.is_empty() {
             fields.push("spec.bootstrapServices".to_owned());
         }
-        for role in plan::ca::CaRole::ALL.into_iter().filter(|role| role.import(&self.cluster).is_some()) {
+        for role in
+            plan::objects::ca::CaRole::ALL.into_iter().filter(|role| role.import(&self.cluster).is_some())
+        {
             fields.push(format!("spec.certificateAuthorities.{}", role.name()));
         }
 

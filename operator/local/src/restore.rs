@@ -11,7 +11,7 @@ use std::time::Duration;
 use client::{Client, Recovery, RemoteSelection, RestoreState};
 use env::{Env, machine::Machine};
 use model::Instant;
-use plan::recovery::ALLOW_WORKERS;
+use plan::rules::recovery::ALLOW_WORKERS;
 
 use crate::UpError;
 use crate::cluster::LocalCluster;

@@ -6,7 +6,7 @@ mod register;
 use std::collections::BTreeSet;
 
 use api::{FileError, KafkaCluster, Place};
-use plan::schemas::{KafkaSchema, SchemaError, references_first};
+use plan::kinds::schemas::{ManagedSchema, SchemaError, references_first};
 #[cfg(feature = "schemas")]
 pub(crate) use register::register;
 use serde::Serialize;
@@ -30,9 +30,9 @@ pub struct ReadySchema {
 /// Two of them have the same subject.
 pub fn ordered_schemas(
     schemas: Vec<(api::KafkaSchema, Place)>,
-) -> Result<Vec<(KafkaSchema, Place)>, FileError> {
+) -> Result<Vec<(ManagedSchema, Place)>, FileError> {
     let schemas: Vec<_> =
-        schemas.into_iter().map(|(schema, place)| (KafkaSchema::declared(&schema), place)).collect();
+        schemas.into_iter().map(|(schema, place)| (ManagedSchema::declared(&schema), place)).collect();
     let mut subjects = BTreeSet::new();
     if let Some((schema, place)) = schemas.iter().find(|(schema, _)| !subjects.insert(schema.subject())) {
         let path = if schema.spec.subject.is_some() { "spec.subject" } else { "metadata.name" };
@@ -47,7 +47,7 @@ pub fn ordered_schemas(
 pub(crate) fn declared(
     cluster: &KafkaCluster,
     schemas: Vec<(api::KafkaSchema, Place)>,
-) -> Result<Vec<(KafkaSchema, Place)>, FileError> {
+) -> Result<Vec<(ManagedSchema, Place)>, FileError> {
     let schemas = ordered_schemas(schemas)?;
     match schemas.first() {
         Some((schema, place)) if cluster.spec.enabled_registry().is_none() => {

@@ -15,12 +15,12 @@ use std::sync::Arc;
 use api::{FileError, KafkaCluster, Listener, ListenerAuthenticationType, Place};
 use env::machine::{ClientAuth, Tls, TlsIdentity, TlsPolicy};
 use jiff::Timestamp;
-use plan::ca::{Ca, CaRole};
-use plan::kerberos::{self, ServicePrincipals};
-use plan::pki::{self, CertifiedKey, PkiError, Usage};
-use plan::security_names::CA_CERTIFICATE;
-use plan::service_accounts::LocalIssuer;
-use plan::users::Secret;
+use plan::objects::ca::{Ca, CaRole};
+use plan::objects::kerberos::{self, ServicePrincipals};
+use plan::objects::pki::{self, CertifiedKey, PkiError, Usage};
+use plan::objects::secret::Secret;
+use plan::objects::security_names::CA_CERTIFICATE;
+use plan::objects::service_accounts::LocalIssuer;
 use render::{CertificateFiles, ListenerFile, ListenerPaths, REGISTRY_LISTENER, TokenKey};
 
 use crate::UpError;

@@ -9,7 +9,7 @@ use client::Client;
 use env::Env;
 use env::machine::Machine;
 use jiff::Timestamp;
-use plan::service_accounts::{wildcard_filter, wildcard_warning};
+use plan::objects::service_accounts::{wildcard_filter, wildcard_warning};
 
 use crate::cluster::LocalCluster;
 use crate::security::write_private;

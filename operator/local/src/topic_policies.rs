@@ -8,7 +8,7 @@ use client::{AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource};
 use env::Env;
 use env::machine::Machine;
 use model::ErrorCode;
-use plan::topics::policies::{self, CONFIG_KEY, Policies};
+use plan::rules::policies::{self, CONFIG_KEY, Policies};
 
 use crate::UpError;
 use crate::cluster::LocalCluster;

@@ -1,25 +1,24 @@
-//! Reconciles topics with the manifest, by the same rules as on Kubernetes ([`plan::topics`]).
+//! Reconciles topics with the manifest, by the same rules as on Kubernetes ([`plan::kinds::topics`]).
 //!
 //! An impossible change is rejected before anything is changed. A topic that was removed from the manifest is kept. Every
 //! outcome is reported as a note.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::slice::from_ref;
 
 use api::FileError;
 use api::kafka_mirror_link::Side;
 use client::{
-    AlterConfig, AlterConfigOp, AttributedTopic, Client, ClientError, ConfigResource, CreateTopic,
-    NewPartitions, call_separately, first_error,
+    AlterConfig, AttributedTopic, Client, ClientError, ConfigResource, CreateTopic, NewPartitions,
+    call_separately, first_error,
 };
 use env::machine::Machine;
 use model::{ErrorCode, NodeId, TopicPartition};
-use plan::balance::{self, Moves, PlacedPartition};
-use plan::links::KafkaMirrorLink;
-use plan::managed::Grants;
-use plan::state_topics::{StateTopics, configs_of_former_owner, kept_configs};
-use plan::topics::inherited::{self, InheritedConfigs, Recorded};
-use plan::topics::{self, Change, CopyOf, refused_by_kafka};
+use plan::cluster::balance::{self, Moves, PlacedPartition};
+use plan::kinds::links::ManagedLink;
+use plan::kinds::topics::inherited::{self, InheritedConfigs, Recorded};
+use plan::kinds::topics::{self, Change, CopyOf, refused_by_kafka};
+use plan::rules::grants::Grants;
+use plan::rules::state_topics::{StateTopics, configs_of_former_owner, kept_configs};
 
 use crate::UpError;
 use crate::data_dir::State;
@@ -46,7 +45,7 @@ pub(crate) async fn reconcile(
     client: &Client<Machine>,
     resources: &Resources,
     state: &State,
-    (links, grants): (&[&KafkaMirrorLink], &Grants),
+    (links, grants): (&[&ManagedLink], &Grants),
     mut note: impl FnMut(String),
 ) -> Result<BTreeSet<String>, UpError> {
     let desired = &resources.topics;
@@ -133,9 +132,9 @@ pub(crate) fn connect_topics(resources: &Resources) -> BTreeSet<String> {
 /// The topics of the manifest, with what the present and former owners of state topics need.
 fn protected(
     resources: &Resources,
-    existing: &BTreeMap<String, topics::Topic>,
+    existing: &BTreeMap<String, plan::objects::topic::Topic>,
     earlier_connect_topics: &BTreeSet<String>,
-    links: &[&KafkaMirrorLink],
+    links: &[&ManagedLink],
     grants: &Grants,
 ) -> Result<BTreeMap<String, Topic>, FileError> {
     let mut state_topics = StateTopics::for_cluster(grants);
@@ -205,7 +204,7 @@ pub(crate) async fn partition_counts(
 pub(crate) async fn observe(
     client: &Client<Machine>,
     desired: &BTreeMap<String, Topic>,
-) -> Result<BTreeMap<String, topics::Topic>, UpError> {
+) -> Result<BTreeMap<String, plan::objects::topic::Topic>, UpError> {
     let metadata = client.all_topics().await?;
     let reassignments = client.list_partition_reassignments().await?;
     let mut existing = BTreeMap::new();
@@ -213,12 +212,7 @@ pub(crate) async fn observe(
         let Some(topic) = metadata.topics.get(name) else { continue };
         let replicas =
             topic.partitions.iter().map(|partition| (partition.index, partition.replicas.as_slice()));
-        let found = topics::Topic {
-            partition_count: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
-            replication_factor: gate::replication_factor(name, replicas, &reassignments),
-            configs: BTreeMap::new(),
-        };
-        existing.insert(name.clone(), found);
+        existing.insert(name.clone(), topic_requests::live_topic(name, replicas, &reassignments));
     }
 
     let resources: Vec<ConfigResource> = existing.keys().map(ConfigResource::topic).collect();
@@ -228,9 +222,9 @@ pub(crate) async fn observe(
 
     for (resource, entries) in client.describe_configs(&resources, None, /* with_documentation */ false).await
     {
-        let own = entries?.into_iter().filter(|entry| entry.source.is_own());
+        let configs = topic_requests::own_configs(entries?);
         if let Some(topic) = existing.get_mut(&resource.name) {
-            topic.configs = own.map(|entry| (entry.name, entry.value.unwrap_or_default())).collect();
+            topic.configs = configs;
         }
     }
     Ok(existing)
@@ -247,7 +241,7 @@ fn orphaned(
 
 fn plan(
     desired: &BTreeMap<String, Topic>,
-    existing: &BTreeMap<String, topics::Topic>,
+    existing: &BTreeMap<String, plan::objects::topic::Topic>,
     copies: &BTreeMap<String, CopyOf>,
     recorded: &BTreeSet<String>,
     brokers: usize,
@@ -273,7 +267,7 @@ fn plan(
                 }
                 let unapplied = copy.and_then(|copy| copy.unapplied(&topic.desired, found, "the file"));
                 plan.notes.extend(unapplied.map(|text| format!("topic {name}: {text}")));
-                plan.change(name, changes);
+                plan.change(name, &changes);
             }
             Err(violation) => errors.push(topic.place.error_at(&violation.path, violation.message)),
         }
@@ -285,37 +279,22 @@ fn plan(
 impl TopicsPlan {
     fn create(&mut self, name: &str, topic: &Topic) {
         let desired = &topic.desired;
-        self.creations.push(CreateTopic {
-            name: name.to_owned(),
-            partition_count: desired.requested_partitions(),
-            replication_factor: desired.replication_factor,
-            assignments: Vec::new(),
-            configs: desired.configs.clone(),
-        });
+        self.creations.push(topic_requests::creation(name, desired));
         let count = desired.requested_partitions().map(topics::partitions);
         let count = count.as_deref().unwrap_or("with the cluster's num.partitions");
         self.notes.push(format!("topic {name}: created, {count}"));
     }
 
-    fn change(&mut self, name: &str, changes: Vec<Change>) {
-        let mut configs = Vec::new();
+    fn change(&mut self, name: &str, changes: &[Change]) {
         for change in changes {
             self.notes.push(format!("topic {name}: {}", change.describe("the file")));
-            match change {
-                Change::Grow { to, .. } => {
-                    self.growths.push(NewPartitions { topic: name.to_owned(), count: to, assignments: None });
-                }
-                Change::Resize { to, .. } => {
-                    self.resizes.insert(name.to_owned(), usize::try_from(to).unwrap_or_default());
-                }
-                Change::Set { key, value, .. } => {
-                    configs.push(AlterConfig { name: key, op: AlterConfigOp::Set, value: Some(value) });
-                }
-                Change::Reset { key, .. } => {
-                    configs.push(AlterConfig { name: key, op: AlterConfigOp::Delete, value: None });
-                }
+            if let Change::Resize { to, .. } = change {
+                self.resizes.insert(name.to_owned(), usize::try_from(*to).unwrap_or_default());
             }
         }
+
+        self.growths.extend(topic_requests::growth(name, changes));
+        let configs = topic_requests::config_alterations(changes);
         if !configs.is_empty() {
             self.alterations.insert(ConfigResource::topic(name), configs);
         }
@@ -342,19 +321,15 @@ async fn apply(
         desired.get(name).map_or_else(|| client.clone(), |topic| client.on_behalf_of(&topic.attribution))
     };
 
-    let growths = plan.growths.iter().map(|growth| async {
-        first_error(
-            client_for(&growth.topic).create_partitions(from_ref(growth), /* validate_only */ false).await,
-        )
-    });
+    let growths = plan
+        .growths
+        .iter()
+        .map(|growth| async { topic_requests::grow(&client_for(&growth.topic), growth).await });
     let outcomes = call_separately(growths.collect()).await;
     record(plan.growths.iter().map(|growth| &growth.topic).collect(), outcomes);
 
     let alterations = plan.alterations.iter().map(|(topic, configs)| async {
-        let alteration = BTreeMap::from([(topic.clone(), configs.clone())]);
-        first_error(
-            client_for(&topic.name).incremental_alter_configs(&alteration, /* validate_only */ false).await,
-        )
+        topic_requests::alter_configs(&client_for(&topic.name), &topic.name, configs.clone()).await
     });
     let outcomes = call_separately(alterations.collect()).await;
     record(plan.alterations.keys().map(|topic| &topic.name).collect(), outcomes);
@@ -394,15 +369,12 @@ async fn create(
     desired: &BTreeMap<String, Topic>,
     topics: &[CreateTopic],
 ) -> BTreeMap<String, ClientError> {
-    let uses_default = topics.iter().any(|topic| topic.partition_count.is_none());
-    let default_count = if uses_default { gate::default_partition_count(client).await } else { 1 };
-
     let attribute = |topic: &CreateTopic| AttributedTopic {
         subject: desired[&topic.name].attribution.clone(),
         topic: topic.clone(),
     };
     let topics: Vec<AttributedTopic> = topics.iter().map(attribute).collect();
-    client.create_attributed_topics(&topics, default_count).await
+    topic_requests::create(client, &topics).await
 }
 
 /// The reassignments that change these topics' replication factors, by topic.

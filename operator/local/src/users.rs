@@ -1,4 +1,4 @@
-//! Users as the manifest declares them, by the same plan as on Kubernetes ([`plan::users`]).
+//! Users as the manifest declares them, by the same plan as on Kubernetes ([`plan::kinds::users`]).
 //!
 //! A user's Secret is a directory of files. A user that has left the manifest is deleted.
 
@@ -15,9 +15,11 @@ use env::Env;
 use env::machine::Machine;
 use jiff::Timestamp;
 use plan::Health;
-use plan::managed::{Grants, Verdict};
-use plan::secret_access::SecretRules;
-use plan::users::{ClusterFacts, Facts, KafkaUser, Plan, Secret, UserCounts, refused};
+use plan::kinds::users::{ClusterFacts, Facts, ManagedUser, Plan, UserCounts, refused};
+use plan::objects::secret::Secret;
+use plan::objects::verdict::Verdict;
+use plan::rules::grants::Grants;
+use plan::rules::secret_access::SecretRules;
 use serde::Serialize;
 
 use crate::UpError;
@@ -110,7 +112,7 @@ pub(crate) async fn reconcile(
         let cluster_secrets =
             if user.resource.is_foreign() { Vec::new() } else { context.facts.secret_names.clone() };
         let token_file = token_file(context.data_dir, id).display().to_string();
-        let plan = KafkaUser { status, ..user.resource.clone() }.plan(&Facts {
+        let plan = ManagedUser { status, ..user.resource.clone() }.plan(&Facts {
             uid: UID,
             cluster: &ClusterFacts { token_file, ..context.facts.clone() },
             grants: &context.grants,
@@ -151,7 +153,7 @@ pub(crate) async fn reconcile(
         }
 
         let attribution =
-            plan::attribution::declared("KafkaUser", &user.resource.namespace, &user.resource.name);
+            plan::objects::attribution::declared("KafkaUser", &user.resource.namespace, &user.resource.name);
         let client = &client.on_behalf_of(&attribution);
         accounts::apply(client, &name, &plan.changes, plan.secret.as_ref().and_then(Secret::password))
             .await?;
@@ -162,12 +164,13 @@ pub(crate) async fn reconcile(
         notes(is_new, &plan).into_iter().for_each(|text| note(format!("user {id}: {text}")));
 
         let properties =
-            plan.secret.filter(|secret| secret.data.contains_key(plan::users::CLIENT_PROPERTIES));
+            plan.secret.filter(|secret| secret.data.contains_key(plan::objects::secret::CLIENT_PROPERTIES));
         ready.push(ReadyUser {
             name: user.resource.name.clone(),
             principal: format!("User:{name}"),
             token_file: user.resource.spec.service_account_name().map(|_| token_file(context.data_dir, id)),
-            client_properties: properties.map(|_| store.directory(id).join(plan::users::CLIENT_PROPERTIES)),
+            client_properties: properties
+                .map(|_| store.directory(id).join(plan::objects::secret::CLIENT_PROPERTIES)),
         });
     }
     Ok(ready)
@@ -176,7 +179,7 @@ pub(crate) async fn reconcile(
 /// Names a user that is no longer in the file. Its `id` has a namespace only if that is not the cluster's.
 fn removed_attribution(id: &str, cluster_namespace: &str) -> String {
     let (name, namespace) = id.split_once('@').unwrap_or((id, cluster_namespace));
-    plan::attribution::declared("KafkaUser", namespace, name)
+    plan::objects::attribution::declared("KafkaUser", namespace, name)
 }
 
 /// Refuses the new users beyond their namespace's `maxUsers`.
@@ -209,7 +212,7 @@ fn notes(is_new: bool, plan: &Plan) -> Vec<String> {
         (None, true) => return vec!["created".to_owned()],
         (None, false) => Vec::new(),
     };
-    notes.extend(plan::users::Changes { set_credential: None, ..plan.changes.clone() }.describe());
+    notes.extend(plan::kinds::users::Changes { set_credential: None, ..plan.changes.clone() }.describe());
     notes
 }
 

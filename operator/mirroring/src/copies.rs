@@ -11,9 +11,9 @@ use api::mirror_worker::{HEARTBEATS_TOPIC, ORIGINS_PREFIX, origins_topic};
 use client::{Client, ClientError, IsolationLevel, OffsetSpec};
 use env::Env;
 use model::{PartitionIndex, TopicPartition};
-use plan::links::KafkaMirrorLink;
-use plan::managed::Grants;
-use plan::topics::{CopyOf, inherited};
+use plan::kinds::links::ManagedLink;
+use plan::kinds::topics::{CopyOf, inherited};
+use plan::rules::grants::Grants;
 use regex::RegexSet;
 
 /// How long the origins of one link may take. They must not hold back the topics that it does not select.
@@ -37,7 +37,7 @@ pub struct Traces {
 pub struct Copies {
     /// By their names.
     pub found: BTreeMap<String, CopyOf>,
-    /// The former copies, each with its link state for [`plan::topics::inherited`].
+    /// The former copies, each with its link state for [`plan::kinds::topics::inherited`].
     pub ended: BTreeMap<String, String>,
     /// The topics that may be a link's whose origins could not be read, each with the error message.
     pub unknown: BTreeMap<String, String>,
@@ -85,7 +85,7 @@ impl Traces {
     pub async fn copies<E: Env>(
         &self,
         client: &Client<E>,
-        links: &[&KafkaMirrorLink],
+        links: &[&ManagedLink],
         grants: &Grants,
     ) -> Copies {
         let mut copies = Copies { ended: self.switched.clone(), ..Copies::default() };
@@ -164,7 +164,7 @@ impl Traces {
     }
 }
 
-fn set_keys(link: &KafkaMirrorLink) -> BTreeSet<String> {
+fn set_keys(link: &ManagedLink) -> BTreeSet<String> {
     link.spec.settings.configs.set.keys().cloned().collect()
 }
 
@@ -183,7 +183,7 @@ fn switched_state(info: &str) -> Option<String> {
 
 /// Those of the target's topics that have the name of a copy of this link in mode `MirrorMaker2`.
 fn selected<'a>(
-    link: &KafkaMirrorLink,
+    link: &ManagedLink,
     grants: &Grants,
     topics: impl Iterator<Item = &'a String>,
 ) -> BTreeSet<&'a str> {
@@ -278,7 +278,7 @@ mod tests {
                 "source": {"cluster": "main"}, "target": {"cluster": "standby", "clusterNamespace": "a"},
                 "mode": "MirrorMaker2", "mirrorMaker2": {"naming": naming}, "topics": {"exclude": ["tmp"]},
             });
-            let link = KafkaMirrorLink {
+            let link = ManagedLink {
                 namespace: namespace.to_owned(),
                 name: "dr".to_owned(),
                 created_at: 0,

@@ -8,7 +8,9 @@ use std::time::Instant;
 
 use api::{BrokerLoadStatus, RebalanceStrategy};
 use model::{NodeId, PartitionIndex, TopicPartition, VolumeSpace};
-use ottla_plan::balance::{Brokers, Options, Partitions, PlacedPartition, Rates, Traffic, balance, loads};
+use ottla_plan::cluster::balance::{
+    Brokers, Options, Partitions, PlacedPartition, Rates, Traffic, balance, loads,
+};
 
 const BROKERS: i32 = 100;
 const PARTITIONS: usize = 200_000;

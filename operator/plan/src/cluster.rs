@@ -4,6 +4,7 @@
 //! until nothing is left to write. A step that needs the outcome of another (the StatefulSet needs the node ports
 //! allocated to the Services) appears only in a later plan.
 
+pub mod balance;
 mod build;
 mod change;
 mod compare;
@@ -17,6 +18,7 @@ mod problem;
 mod roll;
 mod scale;
 mod status;
+pub mod throttle;
 mod validate;
 
 use live::ownership::owned;
@@ -42,9 +44,9 @@ pub use facts::{Facts, Inputs};
 pub use live::certificates::{Certificates, Issued, Step};
 pub use live::configuration::BrokerConfigs;
 pub use live::corrections::{Correction, correction};
-pub use live::diagnosis::{ObjectEvent, event_subjects};
+pub use live::diagnosis::event_subjects;
 pub use live::health::{
-    AVAILABLE, Assessment, DiskSpace, Outage, Probe, ProbedBucket, ProbedLag, ProbedPartition, ProbedProblem,
+    AVAILABLE, Assessment, DiskSpace, Probe, ProbedBucket, ProbedLag, ProbedPartition, ProbedProblem,
     ProbedRecovery, REMOTE_STORAGE_READY, RecoveryProblem, Target, Topology, expansions, new_warnings,
 };
 pub use live::identity::{Identity, nodes_with_new_volumes};
@@ -55,7 +57,6 @@ pub use live::ownership::{Owner, is_disposable, owner};
 pub use live::pods::{
     Broker, are_all_ready, are_all_serving, brokers, internal_addresses, ready_brokers, were_all_nodes_ready,
 };
-pub(crate) use live::pods::{PodState, state as pod_state};
 pub use live::point_requests::{PointResponse, check_last_point, needs_point_request};
 pub use live::pools::is_reassigning;
 pub use live::registry::{REGISTRY, registry_ids};
@@ -65,8 +66,8 @@ pub use live::secret_backup::{awaits_secrets, secret_backup};
 pub use live::service_accounts::{SIGNING_KEYS_CURRENT, ServiceAccountFacts};
 pub use live::stale::is_stale;
 pub use live::volume_attributes::dropped_attributes_class;
-pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};
-pub use problem::{Concern, Problem, summarize_partitions};
+pub use names::{PREVIEW, RENEW_CERTIFICATES, object_ids};
+pub use problem::{Concern, Problem};
 pub use roll::{restart_candidates, restart_group};
 pub use scale::balancing::{
     adjust_volumes, balancing_history, balancing_status, measured_brokers, moves, rebalances,

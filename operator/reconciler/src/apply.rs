@@ -1,7 +1,7 @@
 //! Writes planned objects, and skips those that are unchanged.
 //!
 //! Objects are written by server-side apply, without taking fields from another field manager: a conflict is an error
-//! that names the field and the manager. Only an object that a restore has created is taken over ([`plan::takeover`]).
+//! that names the field and the manager. Only an object that a restore has created is taken over ([`plan::objects::takeover`]).
 //!
 //! Hashes of each request and its result are cached, so an unchanged object is not
 //! written again, whatever the API server has added to it. After a restart the cache is empty, and an annotation
@@ -225,7 +225,9 @@ async fn take_over(
     live: &Value,
     desired: &Value,
 ) -> kube::Result<Option<String>> {
-    let Some(fields) = plan::takeover::managed_fields(FIELD_MANAGER, live, desired) else { return Ok(None) };
+    let Some(fields) = plan::objects::takeover::managed_fields(FIELD_MANAGER, live, desired) else {
+        return Ok(None);
+    };
     let patch = json!({"metadata": {"resourceVersion": live["metadata"]["resourceVersion"], "managedFields": fields}});
     let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
     let written = api.patch(name, &params, &Patch::Merge(patch)).await?.metadata;

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use api::UnmanagedStatus;
 use client::Client;
 use env::Env;
-use plan::cluster::Outage;
-use plan::external::{SecretValues, Target};
-use plan::managed::Grants;
-use plan::users::ClusterFacts;
+use plan::kinds::external_clusters::SecretValues;
+use plan::kinds::users::ClusterFacts;
+use plan::objects::outage::Outage;
+use plan::rules::external::Target;
+use plan::rules::grants::Grants;
 use tokio::sync::watch;
 
 /// A resource's namespace and name.
@@ -164,7 +165,7 @@ impl<E: Env> ClusterCatalog<E> {
     }
 
     /// The settings of a cluster's objects, or the defaults if it is not known.
-    pub(crate) fn workload_settings(&self, key: &Key) -> plan::workload::Settings {
+    pub(crate) fn workload_settings(&self, key: &Key) -> plan::rules::workload::Settings {
         self.get(key).map(|cluster| cluster.grants.workloads.clone()).unwrap_or_default()
     }
 

@@ -41,9 +41,10 @@ use kube::api::PartialObjectMeta;
 use kube::runtime::watcher::{self, Event};
 use parking_lot::Mutex;
 use plan::Kind;
-use plan::balance::Balancer;
-use plan::cluster::{CLUSTER, Concern, REGISTRY};
-use plan::throttle::Throttle;
+use plan::cluster::balance::Balancer;
+use plan::cluster::throttle::Throttle;
+use plan::cluster::{Concern, REGISTRY};
+use plan::objects::labels::CLUSTER;
 
 use crate::apply::Applied;
 use crate::catalog::Key;
@@ -217,7 +218,7 @@ async fn reconcile_and_record<E: Env>(worker: &Worker<E>, key: Key) -> (Key, Nex
             Next::Soon
         }
         Err(interruption) => {
-            let plan::managed::Verdict { health, message, .. } = interruption.verdict();
+            let plan::objects::verdict::Verdict { health, message, .. } = interruption.verdict();
             tracing::error!(
                 cluster = key.name,
                 namespace = key.namespace,

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use api::{KafkaConnectorSpec, KafkaConnectorStatus};
 use env::Env;
-use plan::connectors::KafkaConnector;
-use plan::managed::Verdict;
+use plan::kinds::connectors::ManagedConnector;
+use plan::objects::verdict::Verdict;
 
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
@@ -44,15 +44,15 @@ impl Kind for Connectors {
 
     const NAME: &str = "KafkaConnector";
     const PLURAL: &str = "kafkaconnectors";
-    const FINALIZER: &str = plan::connectors::FINALIZER;
-    const REQUEST_ANNOTATION: Option<&str> = Some(plan::cluster::RESTART);
+    const FINALIZER: &str = plan::kinds::connectors::FINALIZER;
+    const REQUEST_ANNOTATION: Option<&str> = Some(plan::objects::labels::RESTART);
 
-    fn claim(connector: &KafkaConnector) -> String {
+    fn claim(connector: &ManagedConnector) -> String {
         connector.name.clone()
     }
 
     fn status(
-        connector: &KafkaConnector,
+        connector: &ManagedConnector,
         verdict: &Verdict,
         status: Option<&KafkaConnectorStatus>,
         now: &str,

@@ -12,8 +12,8 @@ use std::time::Duration;
 use api::{KafkaConnectSpec, KafkaConnectStatus};
 use env::Env;
 use plan::Health;
-use plan::connect::{KafkaConnect, Live};
-use plan::managed::Verdict;
+use plan::kinds::connect::{Live, ManagedConnect};
+use plan::objects::verdict::Verdict;
 
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
@@ -40,15 +40,15 @@ impl Kind for Connects {
     const NAME: &str = "KafkaConnect";
     const PLURAL: &str = "kafkaconnects";
     const FINALIZER: &str = "";
-    const REQUEST_ANNOTATION: Option<&str> = Some(plan::cluster::RESTART);
+    const REQUEST_ANNOTATION: Option<&str> = Some(plan::objects::labels::RESTART);
 
     /// All resources of a cluster are rivals, because each has four names that no other may have.
-    fn claim(_: &KafkaConnect) -> String {
+    fn claim(_: &ManagedConnect) -> String {
         String::new()
     }
 
     fn status(
-        connect: &KafkaConnect,
+        connect: &ManagedConnect,
         verdict: &Verdict,
         live: Option<&Live>,
         now: &str,

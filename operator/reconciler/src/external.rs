@@ -12,9 +12,10 @@ use api::{KafkaExternalClusterSpec, KafkaExternalClusterStatus};
 use client::{Client, ClientError};
 use env::Env;
 use plan::Reason;
-use plan::external::{KafkaExternalCluster, LiveCluster, SecretValues};
-use plan::managed::{Grants, Verdict};
-use plan::secret_access::Reader;
+use plan::kinds::external_clusters::{LiveCluster, ManagedExternalCluster, SecretValues};
+use plan::objects::verdict::Verdict;
+use plan::rules::grants::Grants;
+use plan::rules::secret_access::Reader;
 
 use crate::apply::objects;
 use crate::catalog::{ClusterEntry, ExternalEntry, Key};
@@ -58,9 +59,9 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
 /// `needs` names the permissions for that.
 pub(crate) fn refusal(cluster: &str, subject: &str, needs: &str, error: &ClientError) -> Option<Verdict> {
     if error.is_denied() {
-        return Some(plan::external::permission_denied(cluster, needs, &error.to_string()));
+        return Some(plan::rules::external::permission_denied(cluster, needs, &error.to_string()));
     }
-    error.is_refusal().then(|| plan::external::request_refused(cluster, subject, &error.to_string()))
+    error.is_refusal().then(|| plan::rules::external::request_refused(cluster, subject, &error.to_string()))
 }
 
 impl Kind for ExternalClusters {
@@ -68,22 +69,22 @@ impl Kind for ExternalClusters {
     type Status = KafkaExternalClusterStatus;
     type Observed = LiveCluster;
 
-    const NAME: &str = plan::external::KIND;
+    const NAME: &str = plan::rules::external::KIND;
     const PLURAL: &str = "kafkaexternalclusters";
     /// No resource gets it.
     const FINALIZER: &str = "ottla.dev/external-cluster";
 
     /// Each is a batch of its own, so that one which does not respond delays no other.
-    fn cluster_name(cluster: &KafkaExternalCluster) -> &str {
+    fn cluster_name(cluster: &ManagedExternalCluster) -> &str {
         &cluster.name
     }
 
-    fn claim(cluster: &KafkaExternalCluster) -> String {
+    fn claim(cluster: &ManagedExternalCluster) -> String {
         cluster.name.clone()
     }
 
     fn status(
-        cluster: &KafkaExternalCluster,
+        cluster: &ManagedExternalCluster,
         verdict: &Verdict,
         live: Option<&LiveCluster>,
         now: &str,
@@ -155,7 +156,7 @@ async fn reconcile<E: Env>(context: &Context<E>, resource: &Arc<Resource>) -> ku
     let own_clusters = objects(context, &cluster.namespace, &kafka_clusters());
     if own_clusters.get_metadata_opt(&cluster.name).await?.is_some() {
         context.clusters.retain_external(|key| *key != resource.key);
-        return Ok(report(plan::external::name_taken(&cluster.name), Requeue::Blocked));
+        return Ok(report(plan::rules::external::name_taken(&cluster.name), Requeue::Blocked));
     }
 
     let values = read_secrets(context, cluster).await?;
@@ -179,7 +180,7 @@ async fn reconcile<E: Env>(context: &Context<E>, resource: &Arc<Resource>) -> ku
 /// The outer error is transient, and must not disconnect the cluster.
 async fn read_secrets<E: Env>(
     context: &Context<E>,
-    cluster: &KafkaExternalCluster,
+    cluster: &ManagedExternalCluster,
 ) -> kube::Result<Result<SecretValues, Verdict>> {
     let rules = cluster_rules(context, &cluster.namespace);
     let mut secrets = BTreeMap::new();
@@ -204,7 +205,7 @@ async fn read_secrets<E: Env>(
 /// Updates the cluster's entry in the catalog, if it has changed.
 fn publish<E: Env>(
     context: &Context<E>,
-    cluster: &KafkaExternalCluster,
+    cluster: &ManagedExternalCluster,
     values: Option<SecretValues>,
     connection: ConnectionState<E>,
 ) {

@@ -6,8 +6,10 @@ use admin::group_configs;
 use api::{KafkaGroupSpec, KafkaGroupStatus};
 use client::{ClientError, ConfigResource};
 use env::Env;
-use plan::groups::{Applied, KafkaGroup};
-use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
+use plan::kinds::groups::{Applied, ManagedGroup};
+use plan::objects::verdict::{Approach, Verdict};
+use plan::rules::grants::Grants;
+use plan::rules::managed::ClusterAvailability;
 use plan::{Health, Reason};
 
 use crate::catalog::ClusterEntry;
@@ -31,14 +33,14 @@ impl Kind for Groups {
     const PLURAL: &str = "kafkagroups";
     /// No resource gets it, because a deletion changes nothing in Kafka.
     const FINALIZER: &str = "ottla.dev/group";
-    const REQUEST_ANNOTATION: Option<&str> = Some(plan::recovery::ADOPT);
+    const REQUEST_ANNOTATION: Option<&str> = Some(plan::rules::recovery::ADOPT);
 
-    fn claim(group: &KafkaGroup) -> String {
+    fn claim(group: &ManagedGroup) -> String {
         group.group_id().to_owned()
     }
 
     fn status(
-        group: &KafkaGroup,
+        group: &ManagedGroup,
         verdict: &Verdict,
         applied: Option<&Applied>,
         now: &str,
@@ -71,20 +73,20 @@ impl InKafka for Groups {
     const SURVIVES_BULK_DELETION: bool = true;
     const DELETES: api::Deletable = api::Deletable::Configs;
 
-    fn denial(group: &KafkaGroup, grants: &Grants) -> Option<Verdict> {
+    fn denial(group: &ManagedGroup, grants: &Grants) -> Option<Verdict> {
         group.denial(grants)
     }
 
     fn approach(
-        group: &KafkaGroup,
+        group: &ManagedGroup,
         cluster: ClusterAvailability,
         denial: Option<Verdict>,
-        rivals: &[&KafkaGroup],
+        rivals: &[&ManagedGroup],
     ) -> Approach {
         group.approach(cluster, denial, rivals)
     }
 
-    fn needs_namespace(group: &KafkaGroup, namespace: &str, grants: &Grants) -> bool {
+    fn needs_namespace(group: &ManagedGroup, namespace: &str, grants: &Grants) -> bool {
         group.needs_namespace(namespace, grants)
     }
 

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use api::kafka_mirror_link::{KafkaMirrorLinkSpec, KafkaMirrorLinkStatus};
 use env::Env;
-use plan::links::KafkaMirrorLink;
-use plan::managed::Verdict;
+use plan::kinds::links::ManagedLink;
+use plan::objects::verdict::Verdict;
 
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
@@ -35,24 +35,24 @@ impl Kind for Links {
 
     const NAME: &str = "KafkaMirrorLink";
     const PLURAL: &str = "kafkamirrorlinks";
-    const FINALIZER: &str = plan::links::FINALIZER;
-    const REQUEST_ANNOTATION: Option<&str> = Some(plan::links::APPROVE_RECOPY);
+    const FINALIZER: &str = plan::kinds::links::FINALIZER;
+    const REQUEST_ANNOTATION: Option<&str> = Some(plan::kinds::links::APPROVE_RECOPY);
 
     /// Links have no rivals: the target decides which one may write to a topic.
-    fn claim(link: &KafkaMirrorLink) -> String {
+    fn claim(link: &ManagedLink) -> String {
         link.id()
     }
 
     /// The plan provides the complete status, unless the reconciliation was interrupted.
     fn status(
-        link: &KafkaMirrorLink,
+        link: &ManagedLink,
         verdict: &Verdict,
         status: Option<&KafkaMirrorLinkStatus>,
         now: &str,
     ) -> KafkaMirrorLinkStatus {
         status.cloned().unwrap_or_else(|| KafkaMirrorLinkStatus {
             // The observed generation stays: a new one has work that is done only once.
-            conditions: plan::interruption::unobserved(
+            conditions: plan::rules::interruption::unobserved(
                 &link.status.conditions,
                 verdict,
                 link.generation,

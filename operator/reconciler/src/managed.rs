@@ -102,7 +102,7 @@ pub(crate) struct Listed {
     /// The namespaces whose resources of this kind could not be listed.
     unlisted: BTreeSet<String>,
     /// See [`Kind::user_counts`].
-    user_counts: plan::users::UserCounts,
+    user_counts: plan::kinds::users::UserCounts,
 }
 
 /// The result of a batch.

@@ -7,9 +7,11 @@ use std::sync::Arc;
 
 use api::{KafkaSchemaSpec, KafkaSchemaStatus};
 use env::Env;
-use plan::cluster::Outage;
-use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
-use plan::schemas::{CheckedVersion, KafkaSchema, references_first};
+use plan::kinds::schemas::{CheckedVersion, ManagedSchema, references_first};
+use plan::objects::outage::Outage;
+use plan::objects::verdict::{Approach, Verdict};
+use plan::rules::grants::Grants;
+use plan::rules::managed::ClusterAvailability;
 
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
@@ -27,15 +29,15 @@ impl Kind for Schemas {
 
     const NAME: &str = "KafkaSchema";
     const PLURAL: &str = "kafkaschemas";
-    const FINALIZER: &str = plan::schemas::FINALIZER;
-    const REQUEST_ANNOTATION: Option<&str> = Some(plan::recovery::ADOPT);
+    const FINALIZER: &str = plan::kinds::schemas::FINALIZER;
+    const REQUEST_ANNOTATION: Option<&str> = Some(plan::rules::recovery::ADOPT);
 
-    fn claim(schema: &KafkaSchema) -> String {
+    fn claim(schema: &ManagedSchema) -> String {
         schema.subject().to_owned()
     }
 
     fn status(
-        schema: &KafkaSchema,
+        schema: &ManagedSchema,
         verdict: &Verdict,
         version: Option<&CheckedVersion>,
         now: &str,
@@ -82,29 +84,29 @@ impl InKafka for Schemas {
         batch::moved_statuses(batch, resources).await
     }
 
-    fn denial(schema: &KafkaSchema, grants: &Grants) -> Option<Verdict> {
+    fn denial(schema: &ManagedSchema, grants: &Grants) -> Option<Verdict> {
         schema.denial(grants)
     }
 
     fn approach(
-        schema: &KafkaSchema,
+        schema: &ManagedSchema,
         cluster: ClusterAvailability,
         denial: Option<Verdict>,
-        rivals: &[&KafkaSchema],
+        rivals: &[&ManagedSchema],
     ) -> Approach {
         schema.approach(cluster, denial, rivals)
     }
 
-    fn needs_namespace(schema: &KafkaSchema, namespace: &str, grants: &Grants) -> bool {
+    fn needs_namespace(schema: &ManagedSchema, namespace: &str, grants: &Grants) -> bool {
         schema.needs_namespace(namespace, grants)
     }
 
-    fn during_outage(schema: &KafkaSchema, outage: &Outage, verdict: Option<&Verdict>) -> Option<Verdict> {
+    fn during_outage(schema: &ManagedSchema, outage: &Outage, verdict: Option<&Verdict>) -> Option<Verdict> {
         schema.during_outage(outage, verdict)
     }
 
     async fn delete<E: Env>(batch: &Batch<'_, E>, resources: Vec<Arc<Resource<Self>>>) -> Vec<Report<Self>> {
-        let (due, mut reports) = batch.due_for_deletion(resources, KafkaSchema::deletion_delayed);
+        let (due, mut reports) = batch.due_for_deletion(resources, ManagedSchema::deletion_delayed);
         let mut due = references_first(due, |resource| &resource.object);
         due.reverse();
         reports.extend(batch::run(batch, due).await);

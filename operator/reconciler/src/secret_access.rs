@@ -6,8 +6,8 @@ use env::Env;
 use futures::lock::Mutex;
 use k8s_openapi::api::core::v1;
 use kube::Api;
-use plan::secret_access::{Reader, SecretRules};
-use plan::users::Secret;
+use plan::objects::secret::Secret;
+use plan::rules::secret_access::{Reader, SecretRules};
 
 use crate::context::Context;
 use crate::external::ExternalClusters;
@@ -41,7 +41,7 @@ impl BatchRules {
 pub(crate) async fn rules<E: Env>(context: &Context<E>, namespace: &str) -> kube::Result<SecretRules> {
     let mut rules = cluster_rules(context, namespace);
     for link in managed::list::<E, Links>(context, Some(namespace)).await? {
-        rules.add_link(&link);
+        rules.add_link(&link.name, &link.spec);
     }
     for cluster in managed::list::<E, ExternalClusters>(context, Some(namespace)).await? {
         rules.add_external_cluster(&cluster.name, &cluster.spec);

@@ -1,4 +1,4 @@
-//! Saves and reads the operator's [secrets in a cluster's bucket](plan::secret_backup), through its brokers.
+//! Saves and reads the operator's [secrets in a cluster's bucket](plan::objects::secret_backup), through its brokers.
 //!
 //! Both the controller of clusters and that of users save here. A failure holds up neither, and the cluster's condition
 //! `SecretsBackedUp` reports it until a retry succeeds.
@@ -12,7 +12,7 @@ use env::Env;
 use model::Instant;
 use parking_lot::Mutex;
 use plan::Reason;
-use plan::secret_backup::{REFUSED_ENTRY, SecretBackup, SecretBackupError};
+use plan::objects::secret_backup::{REFUSED_ENTRY, SecretBackup, SecretBackupError};
 
 use crate::catalog::Key;
 use crate::context::Context;

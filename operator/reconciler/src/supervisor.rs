@@ -12,7 +12,7 @@ use std::time::Duration;
 use env::Env;
 use model::Instant;
 use parking_lot::Mutex;
-use plan::interruption::Interruption;
+use plan::rules::interruption::Interruption;
 
 use crate::catalog::Key;
 

@@ -17,9 +17,11 @@ use std::sync::Arc;
 
 use api::{KafkaTopicSpec, KafkaTopicStatus};
 use env::Env;
-use plan::cluster::Outage;
-use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
-use plan::topics::{KafkaTopic, LiveTopic};
+use plan::kinds::topics::{LiveTopic, ManagedTopic};
+use plan::objects::outage::Outage;
+use plan::objects::verdict::{Approach, Verdict};
+use plan::rules::grants::Grants;
+use plan::rules::managed::ClusterAvailability;
 
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
@@ -37,16 +39,16 @@ impl Kind for Topics {
 
     const NAME: &str = "KafkaTopic";
     const PLURAL: &str = "kafkatopics";
-    const FINALIZER: &str = plan::topics::FINALIZER;
+    const FINALIZER: &str = plan::kinds::topics::FINALIZER;
     const COUNTS_UNMANAGED: bool = true;
 
     /// Kafka rejects two names that differ only in `.` and `_`.
-    fn claim(topic: &KafkaTopic) -> String {
+    fn claim(topic: &ManagedTopic) -> String {
         topic.topic_name().replace('.', "_")
     }
 
     fn status(
-        topic: &KafkaTopic,
+        topic: &ManagedTopic,
         verdict: &Verdict,
         live: Option<&LiveTopic>,
         now: &str,
@@ -88,7 +90,7 @@ impl Kind for Topics {
         let copies = marked.iter().filter(|topic| !topic.mark.link.is_empty());
         let copies = std::collections::BTreeSet::from_iter(copies.map(|topic| &topic.name));
         let existing = metadata.topics.keys().filter(|name| !copies.contains(name)).map(String::as_str);
-        Ok(plan::unmanaged::topics(existing, resources.iter().map(|resource| &resource.object)))
+        Ok(plan::kinds::unmanaged::topics(existing, resources.iter().map(|resource| &resource.object)))
     }
 
     async fn record_owners<E: Env>(
@@ -103,7 +105,7 @@ impl InKafka for Topics {
     const SURVIVES_BULK_DELETION: bool = true;
     const DELETES: api::Deletable = api::Deletable::Topics;
 
-    fn needs_ottla(topic: &KafkaTopic) -> Option<Verdict> {
+    fn needs_ottla(topic: &ManagedTopic) -> Option<Verdict> {
         topic.needs_ottla()
     }
 
@@ -114,24 +116,24 @@ impl InKafka for Topics {
         external::moved_statuses(batch, resources).await
     }
 
-    fn denial(topic: &KafkaTopic, grants: &Grants) -> Option<Verdict> {
+    fn denial(topic: &ManagedTopic, grants: &Grants) -> Option<Verdict> {
         topic.denial(grants)
     }
 
     fn approach(
-        topic: &KafkaTopic,
+        topic: &ManagedTopic,
         cluster: ClusterAvailability,
         denial: Option<Verdict>,
-        rivals: &[&KafkaTopic],
+        rivals: &[&ManagedTopic],
     ) -> Approach {
         topic.approach(cluster, denial, rivals.iter().copied())
     }
 
-    fn needs_namespace(topic: &KafkaTopic, namespace: &str, grants: &Grants) -> bool {
+    fn needs_namespace(topic: &ManagedTopic, namespace: &str, grants: &Grants) -> bool {
         topic.needs_namespace(namespace, grants)
     }
 
-    fn during_outage(topic: &KafkaTopic, outage: &Outage, verdict: Option<&Verdict>) -> Option<Verdict> {
+    fn during_outage(topic: &ManagedTopic, outage: &Outage, verdict: Option<&Verdict>) -> Option<Verdict> {
         topic.during_outage(outage, verdict)
     }
 
@@ -147,7 +149,7 @@ impl InKafka for Topics {
         restore::abandon(batch, restoring, &mut reports).await;
 
         let resources = protection::deletable(batch, resources, &mut reports).await;
-        let (resources, delayed) = batch.due_for_deletion(resources, KafkaTopic::deletion_delayed);
+        let (resources, delayed) = batch.due_for_deletion(resources, ManagedTopic::deletion_delayed);
         reports.extend(delayed);
 
         if batch.cluster.grants.external.is_some() {

@@ -15,8 +15,10 @@ use api::{KafkaUserSpec, KafkaUserStatus};
 use client::{ClientError, RetryClass};
 use env::Env;
 use plan::Reason;
-use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
-use plan::users::{KafkaUser, UserCounts};
+use plan::kinds::users::{ManagedUser, UserCounts};
+use plan::objects::verdict::{Approach, Verdict};
+use plan::rules::grants::Grants;
+use plan::rules::managed::ClusterAvailability;
 
 use crate::catalog::{self, Key};
 use crate::context::Context;
@@ -43,16 +45,16 @@ impl Kind for Users {
 
     const NAME: &str = "KafkaUser";
     const PLURAL: &str = "kafkausers";
-    const FINALIZER: &str = plan::users::FINALIZER;
-    const REQUEST_ANNOTATION: Option<&str> = Some(plan::users::RENEW_CREDENTIALS);
+    const FINALIZER: &str = plan::kinds::users::FINALIZER;
+    const REQUEST_ANNOTATION: Option<&str> = Some(plan::kinds::users::RENEW_CREDENTIALS);
     const COUNTS_UNMANAGED: bool = true;
 
-    fn claim(user: &KafkaUser) -> String {
+    fn claim(user: &ManagedUser) -> String {
         user.principal_name()
     }
 
     fn status(
-        user: &KafkaUser,
+        user: &ManagedUser,
         verdict: &Verdict,
         record: Option<&KafkaUserStatus>,
         now: &str,
@@ -72,7 +74,7 @@ impl Kind for Users {
         before.users != after.users
     }
 
-    fn user_counts<'a>(users: impl Iterator<Item = &'a KafkaUser>) -> UserCounts {
+    fn user_counts<'a>(users: impl Iterator<Item = &'a ManagedUser>) -> UserCounts {
         let mut counts = UserCounts::default();
         users.filter(|user| user.is_owner()).for_each(|user| counts.add(user));
         counts
@@ -92,7 +94,7 @@ impl Kind for Users {
         resources: &[Arc<Resource>],
     ) -> Result<api::UnmanagedStatus, ClientError> {
         let stored = accounts::stored_access(client).await?;
-        Ok(plan::unmanaged::users(&stored, resources.iter().map(|resource| &resource.object)))
+        Ok(plan::kinds::unmanaged::users(&stored, resources.iter().map(|resource| &resource.object)))
     }
 
     async fn record_owners<E: Env>(
@@ -107,32 +109,32 @@ impl InKafka for Users {
     const SURVIVES_BULK_DELETION: bool = false;
     const DELETES: api::Deletable = api::Deletable::Users;
 
-    fn needs_ottla(user: &KafkaUser) -> Option<Verdict> {
+    fn needs_ottla(user: &ManagedUser) -> Option<Verdict> {
         user.needs_ottla()
     }
 
-    fn denial(user: &KafkaUser, grants: &Grants) -> Option<Verdict> {
+    fn denial(user: &ManagedUser, grants: &Grants) -> Option<Verdict> {
         user.denial(grants)
     }
 
-    fn holds_claim_while_denied(user: &KafkaUser) -> bool {
+    fn holds_claim_while_denied(user: &ManagedUser) -> bool {
         user.is_owner()
     }
 
-    fn has_lost_finalizer(user: &KafkaUser) -> bool {
+    fn has_lost_finalizer(user: &ManagedUser) -> bool {
         user.is_owner() && !user.has_finalizer
     }
 
     fn approach(
-        user: &KafkaUser,
+        user: &ManagedUser,
         cluster: ClusterAvailability,
         denial: Option<Verdict>,
-        rivals: &[&KafkaUser],
+        rivals: &[&ManagedUser],
     ) -> Approach {
         user.approach(cluster, denial, rivals)
     }
 
-    fn needs_namespace(user: &KafkaUser, namespace: &str, grants: &Grants) -> bool {
+    fn needs_namespace(user: &ManagedUser, namespace: &str, grants: &Grants) -> bool {
         user.needs_namespace(namespace, grants)
     }
 

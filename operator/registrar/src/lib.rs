@@ -1,14 +1,14 @@
 //! Reads and changes the subjects of `KafkaSchema` resources, for the operator, `ottla up` and `ottla schemas check`.
 //!
-//! Invariant: carries out the plan of [`plan::schemas`], parses no schema, and never deletes one permanently.
+//! Invariant: carries out the plan of [`plan::kinds::schemas`], parses no schema, and never deletes one permanently.
 
 mod observe;
 
 use std::time::Duration;
 
 pub use observe::{Observed, observe};
-use plan::schemas::{KafkaSchema, LevelChange, LiveSubject, Registered, SchemaError};
-use plan::users::UserRegistry;
+use plan::kinds::schemas::{LevelChange, LiveSubject, ManagedSchema, Registered, SchemaError};
+use plan::kinds::users::UserRegistry;
 use registry_client::{Config, Error, Registry, Setting, code};
 
 /// Longer than the registry waits for its brokers, so that its own error arrives.
@@ -49,7 +49,7 @@ impl Registrar {
     }
 
     /// What the registry has of the resource's subject.
-    pub async fn describe(&self, schema: &KafkaSchema) -> Result<LiveSubject, SchemaError> {
+    pub async fn describe(&self, schema: &ManagedSchema) -> Result<LiveSubject, SchemaError> {
         Ok(observe(&self.registry, schema, &[]).await.map_err(failure)??.live)
     }
 
@@ -61,13 +61,13 @@ impl Registrar {
         }
     }
 
-    /// Names the program and the [resource](plan::attribution) of the following changes, for the audit log.
+    /// Names the program and the [resource](plan::objects::attribution) of the following changes, for the audit log.
     pub fn attribute_to(&mut self, program: &str, resource: &str) {
         self.registry.set_user_agent(format!("{program} {resource}"));
     }
 
     /// Gives the subject the resource's level and text, unless it has them.
-    pub async fn update(&self, schema: &KafkaSchema) -> Result<Registered, SchemaError> {
+    pub async fn update(&self, schema: &ManagedSchema) -> Result<Registered, SchemaError> {
         let registry = &self.registry;
         let subject = schema.subject();
         let observed = observe(registry, schema, &[]).await.map_err(failure)?;
@@ -95,7 +95,7 @@ impl Registrar {
     }
 
     /// Soft-deletes the subject, if it exists.
-    pub async fn delete_subject(&self, schema: &KafkaSchema) -> Result<(), SchemaError> {
+    pub async fn delete_subject(&self, schema: &ManagedSchema) -> Result<(), SchemaError> {
         if let Some(link) = &self.link {
             return Err(SchemaError::Standby(link.clone()));
         }

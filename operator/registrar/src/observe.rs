@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use plan::schemas::{KafkaSchema, LiveSubject, Registered, SchemaError, referenced_subject};
+use plan::kinds::schemas::{LiveSubject, ManagedSchema, Registered, SchemaError, referenced_subject};
 use registry_client::{Error, NewSchema, Reference, Registry, StoredSchema, Version};
 
 /// A resource as the registry sees it.
@@ -18,7 +18,7 @@ pub struct Observed {
 /// Observes a resource as if the registry also had the `planned` versions. The inner error is about a reference.
 pub async fn observe(
     registry: &Registry,
-    schema: &KafkaSchema,
+    schema: &ManagedSchema,
     planned: &[StoredSchema],
 ) -> Result<Result<Observed, SchemaError>, Error> {
     let spec = &schema.spec;

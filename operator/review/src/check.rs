@@ -12,7 +12,7 @@ mod workers;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{AnyResource, FileError, SecretKeyRef, Violation};
-use plan::managed::Verdict;
+use plan::objects::verdict::Verdict;
 use plan::{Health, Reason};
 
 use crate::fleet::Fleet;
@@ -83,8 +83,9 @@ pub(crate) fn in_fleet(fleet: &Fleet<'_>) -> Vec<Finding> {
         configs::check_keys(fleet, &mut findings);
 
         if let Some(resource) = &entry.resource {
-            findings
-                .stalls(plan::secret_access::check_declared(resource, secret_owners.iter().copied()).err());
+            findings.stalls(
+                plan::kinds::declared_secrets::check_declared(resource, secret_owners.iter().copied()).err(),
+            );
             match resource {
                 AnyResource::KafkaCluster(_) => clusters::check(fleet, &mut findings),
                 AnyResource::KafkaExternalCluster(cluster) => {

@@ -4,16 +4,19 @@ use std::collections::BTreeMap;
 
 use api::kafka_mirror_link::Side;
 use api::{AnyResource, KafkaCluster, KafkaClusterStatus, KafkaTopicStatus, ListenerStatus, RemoteStorage};
-use plan::connect::KafkaConnect;
-use plan::connectors::KafkaConnector;
-use plan::external::External;
-use plan::groups::KafkaGroup;
-use plan::links::KafkaMirrorLink;
-use plan::managed::{Grants, Managed};
-use plan::schemas::KafkaSchema;
-use plan::state_topics::StateTopics;
-use plan::topics::{KafkaTopic, Tiering, Topic};
-use plan::users::{ClusterFacts, KafkaUser};
+use plan::kinds::connect::ManagedConnect;
+use plan::kinds::connectors::ManagedConnector;
+use plan::kinds::groups::ManagedGroup;
+use plan::kinds::links::ManagedLink;
+use plan::kinds::schemas::ManagedSchema;
+use plan::kinds::topics::ManagedTopic;
+use plan::kinds::users::{ClusterFacts, ManagedUser};
+use plan::objects::topic::Topic;
+use plan::rules::external::External;
+use plan::rules::grants::Grants;
+use plan::rules::managed::Managed;
+use plan::rules::state_topics::StateTopics;
+use plan::rules::tiering::Tiering;
 use security::topic_policy::Policies;
 
 use crate::brokers::Brokers;
@@ -93,8 +96,9 @@ impl<'a> Fleet<'a> {
     }
 
     fn add_state_topics(&mut self) {
-        let connects: Vec<KafkaConnect> = self.with_kind(Kind::Connect).filter_map(Entry::connect).collect();
-        let links: Vec<KafkaMirrorLink> = self.with_kind(Kind::Link).filter_map(Entry::link).collect();
+        let connects: Vec<ManagedConnect> =
+            self.with_kind(Kind::Connect).filter_map(Entry::connect).collect();
+        let links: Vec<ManagedLink> = self.with_kind(Kind::Link).filter_map(Entry::link).collect();
 
         let own_clusters = self.clusters.values_mut().map(|cluster| &mut cluster.common);
         for cluster in own_clusters.chain(self.external_clusters.values_mut()) {
@@ -174,7 +178,7 @@ impl<'a> Fleet<'a> {
         self.cluster(&entry.parent()?)
     }
 
-    pub(crate) fn link_cluster(&self, link: &KafkaMirrorLink, side: Side) -> Option<&Cluster<'a>> {
+    pub(crate) fn link_cluster(&self, link: &ManagedLink, side: Side) -> Option<&Cluster<'a>> {
         let (namespace, name) = link.cluster_of(side)?;
         self.cluster(&Id::new(Kind::Cluster, namespace, name))
     }
@@ -278,7 +282,7 @@ impl<'a> OwnCluster<'a> {
             entry,
             for_users: facts_for_users(resource),
             brokers: Brokers::new(resource, remote_level),
-            policies: plan::topics::policies::from_spec(spec).unwrap_or_default(),
+            policies: plan::rules::policies::from_spec(spec).unwrap_or_default(),
             state_topics: StateTopics::for_cluster(&grants),
             grants,
         };
@@ -304,49 +308,49 @@ pub fn facts_for_users(cluster: &KafkaCluster) -> ClusterFacts {
 
 /// A resource as the operator plans it. Each method returns `None` for another kind, and for an unreadable resource.
 impl Entry {
-    pub(crate) fn topic(&self) -> Option<KafkaTopic> {
+    pub(crate) fn topic(&self) -> Option<ManagedTopic> {
         let Some(AnyResource::KafkaTopic(resource)) = &self.resource else { return None };
         Some(Managed::declared(resource))
     }
 
-    pub(crate) fn user(&self) -> Option<KafkaUser> {
+    pub(crate) fn user(&self) -> Option<ManagedUser> {
         let Some(AnyResource::KafkaUser(resource)) = &self.resource else { return None };
         Some(Managed {
-            request: self.annotation(plan::users::RENEW_CREDENTIALS).map(str::to_owned),
+            request: self.annotation(plan::kinds::users::RENEW_CREDENTIALS).map(str::to_owned),
             ..Managed::declared(resource)
         })
     }
 
-    pub(crate) fn group(&self) -> Option<KafkaGroup> {
+    pub(crate) fn group(&self) -> Option<ManagedGroup> {
         let Some(AnyResource::KafkaGroup(resource)) = &self.resource else { return None };
         Some(Managed {
-            request: self.annotation(plan::recovery::ADOPT).map(str::to_owned),
+            request: self.annotation(plan::rules::recovery::ADOPT).map(str::to_owned),
             ..Managed::declared(resource)
         })
     }
 
-    pub(crate) fn schema(&self) -> Option<KafkaSchema> {
+    pub(crate) fn schema(&self) -> Option<ManagedSchema> {
         let Some(AnyResource::KafkaSchema(resource)) = &self.resource else { return None };
         Some(Managed::declared(resource))
     }
 
-    pub(crate) fn link(&self) -> Option<KafkaMirrorLink> {
+    pub(crate) fn link(&self) -> Option<ManagedLink> {
         let Some(AnyResource::KafkaMirrorLink(resource)) = &self.resource else { return None };
         Some(Managed {
-            request: self.annotation(plan::links::APPROVE_RECOPY).map(str::to_owned),
+            request: self.annotation(plan::kinds::links::APPROVE_RECOPY).map(str::to_owned),
             ..Managed::declared(resource)
         })
     }
 
-    pub(crate) fn connect(&self) -> Option<KafkaConnect> {
+    pub(crate) fn connect(&self) -> Option<ManagedConnect> {
         let Some(AnyResource::KafkaConnect(resource)) = &self.resource else { return None };
         Some(Managed {
-            request: self.annotation(plan::cluster::RESTART).map(str::to_owned),
+            request: self.annotation(plan::objects::labels::RESTART).map(str::to_owned),
             ..Managed::declared(resource)
         })
     }
 
-    pub(crate) fn connector(&self) -> Option<KafkaConnector> {
+    pub(crate) fn connector(&self) -> Option<ManagedConnector> {
         let Some(AnyResource::KafkaConnector(resource)) = &self.resource else { return None };
         Some(Managed::declared(resource))
     }

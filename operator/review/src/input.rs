@@ -119,7 +119,7 @@ impl Entry {
     fn read(mut place: Place, default_namespace: &str, role: Role) -> Option<Self> {
         let object = place.to_json();
         let metadata = &object["metadata"];
-        let is_link_user = !metadata["labels"][plan::links::LINK_UID].is_null();
+        let is_link_user = !metadata["labels"][plan::kinds::links::LINK_UID].is_null();
         if metadata["uid"].is_string() && (is_link_user || metadata["deletionTimestamp"].is_string()) {
             return None;
         }

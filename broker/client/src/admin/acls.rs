@@ -186,7 +186,7 @@ fn subnet_refusals(acls: &[Acl], level: Option<i16>) -> BTreeMap<&Acl, ClientErr
             _ => continue,
         };
         let error = ClientError::Broker(BrokerError {
-            subject: format!("ACL {acl}"),
+            subject: format!("ACL {acl}").into(),
             code,
             message: Some(reason.to_string()),
         });

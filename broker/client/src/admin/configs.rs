@@ -12,6 +12,7 @@ use wire::incremental_alter_configs_request::{
 use wire::list_config_resources_request::ListConfigResourcesRequest;
 
 use crate::client::{Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError};
 
 /// The type of a config resource, with the protocol's codes.
@@ -70,6 +71,16 @@ impl ConfigResource {
                 self.name.parse().ok().map(NodeId)
             }
             _ => None,
+        }
+    }
+}
+
+impl From<&ConfigResource> for Subject {
+    fn from(resource: &ConfigResource) -> Self {
+        match resource.kind {
+            ConfigResourceType::Topic => Self::topic(&resource.name),
+            ConfigResourceType::Group => Self::group(&resource.name),
+            _ => Self::Other(resource.to_string()),
         }
     }
 }
@@ -217,7 +228,7 @@ impl<E: Env> Client<E> {
                 let kind = ConfigResourceType::from_number(result.resource_type)?;
                 let resource = ConfigResource { kind, name: result.resource_name };
                 let checked = ClientError::check(
-                    || resource.to_string(),
+                    || Subject::from(&resource),
                     result.error_code,
                     result.error_message.as_deref(),
                 );
@@ -262,7 +273,7 @@ impl<E: Env> Client<E> {
             let outcomes = response.responses.into_iter().filter_map(|result| {
                 let kind = ConfigResourceType::from_number(result.resource_type)?;
                 let resource = ConfigResource { kind, name: result.resource_name };
-                let subject = || resource.to_string();
+                let subject = || Subject::from(&resource);
                 let checked = ClientError::check(subject, result.error_code, result.error_message.as_deref());
                 Some((resource.clone(), checked))
             });

@@ -8,6 +8,7 @@ use wire::elect_leaders_request::{ElectLeadersRequest, TopicPartitions};
 
 use super::timeout_ms;
 use crate::client::{Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError};
 
 /// The type of an election, with the protocol's codes.
@@ -51,7 +52,7 @@ impl<E: Env> Client<E> {
         let outcomes = response.replica_election_results.into_iter().flat_map(|topic| {
             topic.partition_result.into_iter().map(move |result| {
                 let tp = TopicPartition::new(topic.topic.clone(), PartitionIndex(result.partition_id));
-                let subject = || format!("partition {tp}");
+                let subject = || Subject::partition(&tp);
                 let checked = ClientError::check(subject, result.error_code, result.error_message.as_deref());
                 (tp, checked)
             })

@@ -8,6 +8,7 @@ use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 use wire::{share_group_describe_response as share, streams_group_describe_response as streams};
 
 use crate::client::{Lane, Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError, DescribedGroup, DescribedMember};
 
 /// The tasks of a member of a streams group. Their names are those of Kafka Streams: `<subtopology>_<partition>`.
@@ -55,7 +56,7 @@ impl<E: Env> Client<E> {
             |_| wire::ShareGroupDescribeRequest { group_ids: vec![id.to_owned()], ..Default::default() };
         let check = |response: &wire::ShareGroupDescribeResponse| {
             let group = response.groups.first().ok_or_else(|| missing(id))?;
-            ClientError::check(|| format!("group {id}"), group.error_code, group.error_message.as_deref())
+            ClientError::check(|| Subject::group(id), group.error_code, group.error_message.as_deref())
         };
         let response = self.call(Route::Coordinator(id, Lane::Shared), i16::MAX, build, check).await?;
         let group = response.groups.into_iter().next().ok_or_else(|| missing(id))?;
@@ -67,7 +68,7 @@ impl<E: Env> Client<E> {
             |_| wire::StreamsGroupDescribeRequest { group_ids: vec![id.to_owned()], ..Default::default() };
         let check = |response: &wire::StreamsGroupDescribeResponse| {
             let group = response.groups.first().ok_or_else(|| missing(id))?;
-            ClientError::check(|| format!("group {id}"), group.error_code, group.error_message.as_deref())
+            ClientError::check(|| Subject::group(id), group.error_code, group.error_message.as_deref())
         };
         let response = self.call(Route::Coordinator(id, Lane::Shared), i16::MAX, build, check).await?;
         let group = response.groups.into_iter().next().ok_or_else(|| missing(id))?;

@@ -11,6 +11,7 @@ use wire::describe_groups_response::DescribedGroup as ClassicGroup;
 use wire::list_groups_request::ListGroupsRequest;
 
 use crate::client::{Lane, Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError};
 
 /// A group in a listing.
@@ -139,7 +140,7 @@ impl<E: Env> Client<E> {
         let build = |_| ConsumerGroupDescribeRequest { group_ids: vec![id.to_owned()], ..Default::default() };
         let check = |response: &wire::ConsumerGroupDescribeResponse| match response.groups.first() {
             Some(group) => {
-                ClientError::check(|| format!("group {id}"), group.error_code, group.error_message.as_deref())
+                ClientError::check(|| Subject::group(id), group.error_code, group.error_message.as_deref())
             }
             None => Err(ClientError::NotAvailable(format!("the response is missing group {id}"))),
         };
@@ -156,7 +157,7 @@ impl<E: Env> Client<E> {
         let build = |_| DescribeGroupsRequest { groups: vec![id.to_owned()], ..Default::default() };
         let check = |response: &wire::DescribeGroupsResponse| match response.groups.first() {
             Some(group) => {
-                ClientError::check(|| format!("group {id}"), group.error_code, group.error_message.as_deref())
+                ClientError::check(|| Subject::group(id), group.error_code, group.error_message.as_deref())
             }
             None => Err(ClientError::NotAvailable(format!("the response is missing group {id}"))),
         };
@@ -175,7 +176,7 @@ impl<E: Env> Client<E> {
             let build = |_| DeleteGroupsRequest { groups_names: vec![id.clone()] };
             let check = |response: &wire::DeleteGroupsResponse| match response.results.first() {
                 Some(group) => ClientError::check(
-                    || format!("group {id}"),
+                    || Subject::group(id),
                     group.error_code,
                     group.error_message.as_deref(),
                 ),

@@ -11,6 +11,7 @@ use wire::{DescribeMirrorTopicsRequest, DescribeMirrorTopicsResponse};
 use super::offsets::by_topic;
 use super::timeout_ms;
 use crate::client::{Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError};
 
 /// The mirror mark of a topic. An empty string is unset.
@@ -131,7 +132,7 @@ impl<E: Env> Client<E> {
             }
 
             let outcomes = response.topics.into_iter().map(|topic| {
-                let subject = || format!("topic {}", topic.name);
+                let subject = || Subject::topic(&topic.name);
                 let checked = ClientError::check(subject, topic.error_code, topic.error_message.as_deref());
                 (topic.name, checked)
             });
@@ -164,7 +165,7 @@ impl<E: Env> Client<E> {
                     let key = TopicPartition::new(topic.name.clone(), PartitionIndex(partition.index));
                     let message = partition.error_message.as_deref();
                     let checked =
-                        ClientError::check(|| format!("partition {key}"), partition.error_code, message);
+                        ClientError::check(|| Subject::partition(&key), partition.error_code, message);
                     outcomes.push((key, checked.map(|()| Offset(partition.log_end_offset))));
                 }
             }

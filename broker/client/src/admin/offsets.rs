@@ -18,6 +18,7 @@ use wire::offset_fetch_request::{
 
 use super::timeout_ms;
 use crate::client::{Lane, Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError, IsolationLevel};
 
 /// The last version of the offset APIs that uses topic names; later ones use topic ids.
@@ -140,8 +141,7 @@ impl<E: Env> Client<E> {
                 for partition in topic.partitions {
                     let key =
                         TopicPartition::new(topic.name.clone(), PartitionIndex(partition.partition_index));
-                    let checked =
-                        ClientError::check(|| format!("partition {key}"), partition.error_code, None);
+                    let checked = ClientError::check(|| Subject::partition(&key), partition.error_code, None);
                     let listed = checked.map(|()| ListedOffset {
                         offset: (partition.offset >= 0).then_some(Offset(partition.offset)),
                         timestamp: (partition.timestamp >= 0).then_some(TimestampMs(partition.timestamp)),
@@ -177,8 +177,7 @@ impl<E: Env> Client<E> {
                 for partition in topic.partitions {
                     let key =
                         TopicPartition::new(topic.name.clone(), PartitionIndex(partition.partition_index));
-                    let checked =
-                        ClientError::check(|| format!("partition {key}"), partition.error_code, None);
+                    let checked = ClientError::check(|| Subject::partition(&key), partition.error_code, None);
                     outcomes.push((key, checked.map(|()| Offset(partition.low_watermark))));
                 }
             }
@@ -245,13 +244,13 @@ impl<E: Env> Client<E> {
 
         let check = |response: &wire::OffsetFetchResponse| {
             let code = response.groups.first().map_or(response.error_code, |group| group.error_code);
-            ClientError::check(|| format!("group {group}"), code, None)?;
+            ClientError::check(|| Subject::group(group), code, None)?;
             let old = response.topics.iter().flat_map(|t| t.partitions.iter().map(|p| p.error_code));
             let new = response.groups.iter().flat_map(|g| &g.topics);
             let new = new.flat_map(|t| t.partitions.iter().map(|p| p.error_code));
             // Kafka 2.1 and older report `NOT_COORDINATOR` per partition.
             match old.chain(new).find(|code| *code != 0) {
-                Some(code) => ClientError::check(|| format!("offsets of group {group}"), code, None),
+                Some(code) => ClientError::check(|| Subject::GroupOffsets(group.to_owned()), code, None),
                 None => Ok(()),
             }
         };
@@ -371,7 +370,7 @@ impl<E: Env> Client<E> {
                 .collect();
             let build = |_| OffsetDeleteRequest { group_id: group.to_owned(), topics: topics.clone() };
             let response = self.call_once(route, i16::MAX, build, limit).await?;
-            ClientError::check(|| format!("group {group}"), response.error_code, None)?;
+            ClientError::check(|| Subject::group(group), response.error_code, None)?;
 
             let mut outcomes = Vec::new();
             for topic in response.topics {

@@ -11,6 +11,7 @@ use wire::list_partition_reassignments_request::ListPartitionReassignmentsReques
 
 use super::{node_ids, nodes, timeout_ms};
 use crate::client::{Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError};
 
 /// The most partitions in one request, which is what the controller handles at once.
@@ -86,7 +87,7 @@ impl<E: Env> Client<E> {
                         TopicPartition::new(topic.name.clone(), PartitionIndex(partition.partition_index));
                     let message = partition.error_message.as_deref();
                     let checked =
-                        ClientError::check(|| format!("partition {tp}"), partition.error_code, message);
+                        ClientError::check(|| Subject::partition(&tp), partition.error_code, message);
                     (tp, checked)
                 })
             });

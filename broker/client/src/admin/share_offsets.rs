@@ -14,6 +14,7 @@ use wire::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequest
 use super::group_kinds::missing;
 use super::offsets::by_topic;
 use crate::client::{Lane, Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError, OffsetCommit};
 
 /// How a group stores its positions.
@@ -58,7 +59,7 @@ impl<E: Env> Client<E> {
         };
         let check = |response: &wire::DescribeShareGroupOffsetsResponse| {
             let found = response.groups.first().ok_or_else(|| missing(group))?;
-            ClientError::check(|| format!("group {group}"), found.error_code, found.error_message.as_deref())
+            ClientError::check(|| Subject::group(group), found.error_code, found.error_message.as_deref())
         };
         let response = self.call(Route::Coordinator(group, Lane::Shared), i16::MAX, build, check).await?;
 
@@ -104,7 +105,7 @@ impl<E: Env> Client<E> {
             };
             let response = self.call_once(route, i16::MAX, build, limit).await?;
             ClientError::check(
-                || format!("group {group}"),
+                || Subject::group(group),
                 response.error_code,
                 response.error_message.as_deref(),
             )?;
@@ -134,13 +135,13 @@ impl<E: Env> Client<E> {
             };
             let response = self.call_once(route, i16::MAX, build, limit).await?;
             ClientError::check(
-                || format!("group {group}"),
+                || Subject::group(group),
                 response.error_code,
                 response.error_message.as_deref(),
             )?;
 
             let outcomes = response.responses.into_iter().map(|it| {
-                let subject = || format!("topic {}", it.topic_name);
+                let subject = || Subject::topic(&it.topic_name);
                 let checked = ClientError::check(subject, it.error_code, it.error_message.as_deref());
                 (it.topic_name, checked)
             });

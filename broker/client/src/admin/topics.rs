@@ -16,6 +16,7 @@ use wire::describe_topic_partitions_response::DescribeTopicPartitionsResponse;
 
 use super::{node_ids, nodes, timeout_ms};
 use crate::client::{Outcomes, Route, Topics};
+use crate::error::Subject;
 use crate::{Client, ClientError, Topic};
 
 /// A topic to create.
@@ -147,7 +148,7 @@ impl<E: Env> Client<E> {
 
             let response = self.call_once(Route::Controller, i16::MAX, build, limit).await?;
             let outcomes = response.topics.into_iter().map(|topic| {
-                let subject = || format!("topic {}", topic.name);
+                let subject = || Subject::topic(&topic.name);
                 let is_previewed = mode == CreationMode::Preview && topic.num_partitions > 0;
                 let checked = if is_previewed {
                     Ok(())
@@ -195,7 +196,7 @@ impl<E: Env> Client<E> {
             let response = self.call_once(Route::Controller, i16::MAX, build, limit).await?;
             let outcomes = response.responses.into_iter().map(|topic| {
                 let name = topic.name.unwrap_or_default();
-                let subject = || format!("topic {name}");
+                let subject = || Subject::topic(&name);
                 let checked = ClientError::check(subject, topic.error_code, topic.error_message.as_deref());
                 (name.clone(), checked)
             });
@@ -214,7 +215,7 @@ impl<E: Env> Client<E> {
         let check = |response: &wire::DeleteTopicsResponse| {
             let missing = || ClientError::Invalid(format!("the response lacks topic {id}"));
             let topic = response.responses.first().ok_or_else(missing)?;
-            ClientError::check(|| format!("topic {id}"), topic.error_code, topic.error_message.as_deref())
+            ClientError::check(|| Subject::topic(id), topic.error_code, topic.error_message.as_deref())
         };
         self.call(Route::Controller, i16::MAX, build, check).await.map(drop)
     }
@@ -251,7 +252,7 @@ impl<E: Env> Client<E> {
             };
             let response = self.call_once(Route::Controller, i16::MAX, build, limit).await?;
             let outcomes = response.results.into_iter().map(|topic| {
-                let subject = || format!("topic {}", topic.name);
+                let subject = || Subject::topic(&topic.name);
                 let checked = ClientError::check(subject, topic.error_code, topic.error_message.as_deref());
                 (topic.name.clone(), checked)
             });
@@ -309,7 +310,7 @@ impl<E: Env> Client<E> {
             let outcome = match metadata.topics.get(&name) {
                 Some(topic) => Ok(DescribedTopic::from(&**topic)),
                 None => {
-                    let subject = format!("topic {name}");
+                    let subject = Subject::topic(&name);
                     let reported =
                         errors.iter().find(|e| matches!(e, ClientError::Broker(e) if e.subject == subject));
                     let unknown = ErrorCode::UnknownTopicOrPartition.code();
@@ -351,7 +352,7 @@ fn add_described(
     for topic in response.topics {
         let name = topic.name.unwrap_or_default();
         if topic.error_code != 0 {
-            found.insert(name.clone(), Err(ClientError::broker(format!("topic {name}"), topic.error_code)));
+            found.insert(name.clone(), Err(ClientError::broker(Subject::topic(&name), topic.error_code)));
             continue;
         }
 

@@ -18,6 +18,7 @@ use wire::{
 };
 
 use crate::client::{Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError};
 
 /// The topic whose partitions' leaders are the transaction coordinators.
@@ -183,8 +184,7 @@ impl<E: Env> Client<E> {
                 for found in topic.partitions {
                     let key = TopicPartition::new(&topic.name, PartitionIndex(found.partition_index));
                     let message = found.error_message.as_deref();
-                    let checked =
-                        ClientError::check(|| format!("partition {key}"), found.error_code, message);
+                    let checked = ClientError::check(|| Subject::partition(&key), found.error_code, message);
                     let mut producers: Vec<_> = found.active_producers.iter().map(active_producer).collect();
                     producers.sort_by_key(|producer| producer.id);
                     outcomes.push((key, checked.map(|()| producers)));
@@ -294,7 +294,7 @@ impl<E: Env> Client<E> {
             let outcomes = results.map(|result| {
                 (
                     partition.clone(),
-                    ClientError::check(|| format!("partition {partition}"), result.error_code, None),
+                    ClientError::check(|| Subject::partition(partition), result.error_code, None),
                 )
             });
             Ok(outcomes.collect::<Vec<_>>())

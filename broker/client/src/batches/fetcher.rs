@@ -22,6 +22,7 @@ use wire::{FetchRequest, FetchResponse, OffsetForLeaderEpochRequest, OffsetForLe
 use super::TransferWindow;
 use super::routing::{self, by_topic};
 use super::session::Session;
+use crate::error::Subject;
 use crate::{Client, ClientError, FetchedPartition, IsolationLevel, Lane, RetryClass};
 
 /// The last version of Fetch that names topics.
@@ -360,7 +361,7 @@ impl<E: Env> BatchFetcher<E> {
                 (_, Err(error)) => self.on_error(partition, error.clone(), results),
                 (None, _) => self.unroute(&partition),
                 (Some(end), _) if end.error_code != 0 => {
-                    let error = ClientError::broker(format!("partition {partition}"), end.error_code);
+                    let error = ClientError::broker(Subject::partition(&partition), end.error_code);
                     self.on_error(partition, error, results);
                 }
                 (Some(end), _)
@@ -432,7 +433,7 @@ impl<E: Env> BatchFetcher<E> {
     }
 
     fn on_partition(&mut self, partition: TopicPartition, data: PartitionData, results: &mut Vec<Fetched>) {
-        if let Err(error) = ClientError::check(|| format!("partition {partition}"), data.error_code, None) {
+        if let Err(error) = ClientError::check(|| Subject::partition(&partition), data.error_code, None) {
             return self.on_error(partition, error, results);
         }
 

@@ -19,6 +19,7 @@ use wire::{ProduceRequest, ProduceResponse};
 
 use super::routing::{self, by_topic};
 use super::{TransactionalProducer, TransferWindow};
+use crate::error::Subject;
 use crate::{Client, ClientError, Connection, Lane, RetryClass};
 
 /// The last version of Produce that names topics.
@@ -513,7 +514,7 @@ fn result(
     offset: i64,
 ) -> (TopicPartition, Result<Offset, ClientError>) {
     let partition = TopicPartition::new(topic, PartitionIndex(index));
-    let checked = ClientError::check(|| format!("partition {partition}"), code, message);
+    let checked = ClientError::check(|| Subject::partition(&partition), code, message);
     (partition, checked.map(|()| Offset(offset)))
 }
 

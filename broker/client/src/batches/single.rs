@@ -13,6 +13,7 @@ use super::producer::{NAMED_PRODUCE_VERSION, produce_request, produce_results};
 use super::routing::by_topic;
 use super::{FetchPosition, IdempotentProducer};
 use crate::client::{Outcomes, Route};
+use crate::error::Subject;
 use crate::{Client, ClientError, FetchedPartition, IsolationLevel, OffsetSpec};
 
 /// A transaction that is neither committed nor aborted in a partition.
@@ -137,8 +138,7 @@ impl<E: Env> Client<E> {
                         let key =
                             TopicPartition::new(topic.topic.clone(), PartitionIndex(data.partition_index));
                         let Some(&offset) = offsets.get(&key) else { continue };
-                        let checked =
-                            ClientError::check(|| format!("partition {key}"), data.error_code, None);
+                        let checked = ClientError::check(|| Subject::partition(&key), data.error_code, None);
                         let fetched = checked.and_then(|()| {
                             read(&key, &mut FetchPosition { offset, epoch: LeaderEpoch::NONE }, data).map_err(
                                 |error| ClientError::Corrupt {

@@ -17,6 +17,7 @@ use wire::{
 use super::IdempotentProducer;
 use super::routing::by_topic;
 use crate::client::Route;
+use crate::error::Subject;
 use crate::{Client, ClientError};
 
 /// Later versions are for brokers.
@@ -129,7 +130,7 @@ impl<E: Env> Client<E> {
             let refused: Vec<(TopicPartition, ErrorCode)> = refusals(&response).collect();
             if !refused.iter().any(|(_, code)| is_early(*code)) {
                 let error = |(partition, code): (TopicPartition, ErrorCode)| {
-                    let error = ClientError::broker(format!("partition {partition}"), code.code());
+                    let error = ClientError::broker(Subject::partition(&partition), code.code());
                     (partition, error)
                 };
                 return Ok(refused.into_iter().map(error).collect());

@@ -10,6 +10,7 @@ use model::{ErrorCode, NodeId, TopicPartition};
 use wire::{FindCoordinatorRequest, Request};
 
 use super::{Client, Lane, Topics};
+use crate::error::Subject;
 use crate::{ClientError, Connection, RetryClass};
 
 /// The key types of FindCoordinator, with their names in errors.
@@ -301,7 +302,7 @@ impl<E: Env> Client<E> {
                 Some(_) => ErrorCode::LeaderNotAvailable,
                 None => ErrorCode::UnknownTopicOrPartition,
             };
-            outcomes.push((key.clone(), Err(ClientError::broker(format!("partition {key}"), code.code()))));
+            outcomes.push((key.clone(), Err(ClientError::broker(Subject::partition(key), code.code()))));
         }
         Ok((by_leader, outcomes))
     }

@@ -12,6 +12,7 @@ use wire::sync_group_request::SyncGroupRequestAssignment;
 use wire::{HeartbeatRequest, JoinGroupRequest, LeaveGroupRequest, Request, SyncGroupRequest};
 
 use crate::client::Route;
+use crate::error::Subject;
 use crate::{Client, ClientError, Lane, RetryClass};
 
 /// A member's place in one generation of its group.
@@ -55,7 +56,7 @@ impl<E: Env> RankedMember<E> {
         let response =
             self.client.call_once(Route::Coordinator(&self.group, lane), i16::MAX, build, limit).await;
         let checked = response.and_then(|response| {
-            ClientError::check(|| format!("group {}", self.group), code(&response), None).map(|()| response)
+            ClientError::check(|| Subject::group(&self.group), code(&response), None).map(|()| response)
         });
 
         match &checked {

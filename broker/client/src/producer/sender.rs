@@ -18,6 +18,7 @@ use wire::produce_response::{PartitionProduceResponse, ProduceResponse};
 use super::accumulator::{Acked, IN_FLIGHT_MAX, Outgoing, SendOutcome};
 use super::{Acks, Shared};
 use crate::client::{Lane, Route};
+use crate::error::Subject;
 use crate::{BrokerError, ClientError, Connection, RetryClass};
 
 /// The last version of Produce that uses topic names.
@@ -366,8 +367,7 @@ fn outcome(partition: &TopicPartition, response: PartitionProduceResponse) -> Se
     let code = ErrorCode::from_code(response.error_code);
     let base_offset = (response.base_offset >= 0).then_some(Offset(response.base_offset));
     let append_time = (response.log_append_time_ms >= 0).then_some(TimestampMs(response.log_append_time_ms));
-    let error =
-        BrokerError { subject: format!("partition {partition}"), code, message: response.error_message };
+    let error = BrokerError { subject: Subject::partition(partition), code, message: response.error_message };
 
     match code {
         ErrorCode::None => SendOutcome::Acked(Acked { base_offset, append_time }),

@@ -194,7 +194,7 @@ impl World {
         let outgoing = self.in_flight.remove(index).unwrap();
         let log = self.logs.entry(outgoing.partition.clone()).or_default();
         let rejected =
-            |code| SendOutcome::Rejected(BrokerError { subject: String::new(), code, message: None });
+            |code| SendOutcome::Rejected(BrokerError { subject: String::new().into(), code, message: None });
         let unknown = || SendOutcome::Unknown(ClientError::ShutDown);
         let mut append = || match log.append(&outgoing.bytes) {
             Ok(base) => SendOutcome::Acked(Acked { base_offset: Some(Offset(base)), append_time: None }),

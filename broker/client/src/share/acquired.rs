@@ -6,6 +6,7 @@ use wire::share_acknowledge_request::AcknowledgementBatch;
 use wire::share_fetch_response::PartitionData;
 
 use super::Key;
+use crate::error::Subject;
 use crate::{ClientError, FetchedPartition};
 
 const ACCEPT: i8 = 1;
@@ -28,11 +29,7 @@ impl Acquired {
         partition: &TopicPartition,
         data: PartitionData,
     ) -> Result<Option<Self>, ClientError> {
-        ClientError::check(
-            || format!("partition {partition}"),
-            data.error_code,
-            data.error_message.as_deref(),
-        )?;
+        ClientError::check(|| Subject::partition(partition), data.error_code, data.error_message.as_deref())?;
 
         let mut ranges =
             Vec::from_iter(data.acquired_records.iter().map(|it| (it.first_offset, it.last_offset)));

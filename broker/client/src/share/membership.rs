@@ -12,6 +12,7 @@ use wire::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 
 use super::Key;
 use crate::client::Route;
+use crate::error::Subject;
 use crate::{Client, ClientError, Lane};
 
 const JOIN_EPOCH: i32 = 0;
@@ -112,11 +113,7 @@ async fn heartbeat<E: Env>(
         subscribed_topic_names: topics.map(<[String]>::to_vec),
     };
     let check = |response: &ShareGroupHeartbeatResponse| {
-        ClientError::check(
-            || format!("group {group}"),
-            response.error_code,
-            response.error_message.as_deref(),
-        )
+        ClientError::check(|| Subject::group(group), response.error_code, response.error_message.as_deref())
     };
     client.call(Route::Coordinator(group, Lane::Heartbeat), i16::MAX, build, check).await
 }

@@ -10,6 +10,7 @@ use wire::share_fetch_request::{FetchPartition, FetchTopic, ShareFetchRequest};
 
 use super::membership::Member;
 use super::{Acquired, Key, Partitions};
+use crate::error::Subject;
 use crate::{ClientError, Connection};
 
 const OPEN_EPOCH: i32 = 0;
@@ -101,7 +102,7 @@ impl<E: Env> Session<E> {
         for one in acquired {
             let topics = response.responses.iter().filter(|topic| topic.topic_id == one.key.0);
             let found = topics.flat_map(|topic| &topic.partitions).find(|it| it.partition_index == one.key.1);
-            let subject = || format!("partition {}", one.partition());
+            let subject = || Subject::partition(one.partition());
             let found = found.ok_or_else(|| {
                 ClientError::NotAvailable(format!(
                     "the response to ShareAcknowledge is missing {}",
@@ -144,7 +145,7 @@ impl<E: Env> Session<E> {
 
     /// Continues the session after `epoch`, unless the response has an error.
     fn advance(&mut self, epoch: i32, code: i16, message: Option<&str>) -> Result<(), ClientError> {
-        ClientError::check(|| format!("group {}", self.member.group), code, message)?;
+        ClientError::check(|| Subject::group(&self.member.group), code, message)?;
         self.epoch = epoch.checked_add(1).unwrap_or(1);
         Ok(())
     }

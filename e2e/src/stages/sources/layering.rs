@@ -1,5 +1,6 @@
 //! Stage `layering`: dependencies between crates match the table in `docs/ARCHITECTURE.md`, and the rules within crates hold.
 
+mod folders;
 mod injected_bugs;
 mod layers;
 mod modules;
@@ -135,6 +136,20 @@ pub fn run(context: &Context) -> Result<Tally> {
         "no part of the remote storage uses one above it",
         layers::check_remote(&context.root().join("broker/node/src/remote")),
     );
+    for (root_file, folders) in
+        [("operator/cli/src/main.rs", folders::CLI), ("operator/plan/src/lib.rs", folders::PLAN)]
+    {
+        checks.check(
+            format_args!("no folder beside {root_file} uses one above it"),
+            folders::check_order(&context.root().join(root_file), folders),
+        );
+    }
+    for (sources, folder) in folders::WITHOUT_CYCLES {
+        checks.check(
+            format_args!("the modules of {sources}/{folder} form no cycle"),
+            folders::check_cycles(&context.root().join(sources), folder),
+        );
+    }
     checks.check(
         "no step of a plan uses a later one",
         plan::check(&context.root().join("operator/plan/src/cluster")),

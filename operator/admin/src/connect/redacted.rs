@@ -3,7 +3,8 @@
 //! Literal passwords are hidden wherever they occur. The value of a placeholder is unknown here, and any exception may
 //! quote it, so the traces of a connector with placeholders keep only their classes and frames.
 
-use plan::connectors::{Config, Live, Redactor, summary};
+use plan::kinds::connectors::{Config, Live, summary};
+use plan::rules::redact::Redactor;
 use serde_json::{Value, json};
 
 const HIDDEN: &str = "[hidden]";

@@ -10,8 +10,8 @@ use env::Env;
 use futures::future::{join_all, join3};
 use futures::{StreamExt, stream};
 use plan::Reason;
-use plan::connectors::Live;
-use plan::groups::QUEUE_TOPIC_KEY;
+use plan::kinds::connectors::Live;
+use plan::kinds::groups::QUEUE_TOPIC_KEY;
 
 use super::{Area, Problem, Severity};
 use crate::backup::format_age;

@@ -79,7 +79,8 @@ fn a_link_without_workers_is_an_error_unless_it_has_ended_or_may_be_deleted() {
 #[test]
 fn a_failed_check_affects_the_health_and_a_forbidden_one_does_not() {
     let problem = |code: ErrorCode| {
-        let error = ClientError::Broker(BrokerError { subject: "broker 1".to_owned(), code, message: None });
+        let error =
+            ClientError::Broker(BrokerError { subject: "broker 1".to_owned().into(), code, message: None });
         Problem::unread(Area::Disks, "the disks", &error.into())
     };
     assert!(problem(ErrorCode::RequestTimedOut).affects_health());

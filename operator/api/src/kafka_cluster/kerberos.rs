@@ -168,7 +168,7 @@ pub(super) const SPEC: &[Rule<KafkaClusterSpec>] = &[
     },
 ];
 
-/// Adds the violations. The syntax of a principal-to-local rule is checked by `plan::kerberos`.
+/// Adds the violations. The syntax of a principal-to-local rule is checked by `plan::objects::kerberos`.
 pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation>) {
     check(SPEC, "spec", spec, violations);
     for (index, listener) in spec.listeners.iter().enumerate() {

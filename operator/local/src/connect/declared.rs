@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use api::{FileError, Place};
-use plan::connect::KafkaConnect;
-use plan::connectors::{KafkaConnector, Workers};
-use plan::users::Secret;
+use plan::kinds::connect::ManagedConnect;
+use plan::kinds::connectors::{ManagedConnector, Workers};
+use plan::objects::secret::Secret;
 
 use crate::error::at_field;
 use crate::resources::Resources;
@@ -13,13 +13,13 @@ use crate::resources::Resources;
 /// A `KafkaConnect` of the manifest.
 #[derive(Debug)]
 pub(crate) struct Declared {
-    pub(crate) resource: KafkaConnect,
+    pub(crate) resource: ManagedConnect,
     pub(super) place: Place,
     /// The key of `spec.user` in [`Resources::users`].
     pub(super) user: Option<String>,
     /// Those of `spec.secrets`.
     pub(crate) secrets: BTreeMap<String, Secret>,
-    pub(super) connectors: Vec<KafkaConnector>,
+    pub(super) connectors: Vec<ManagedConnector>,
 }
 
 /// Adds the resources to their clusters.
@@ -30,7 +30,7 @@ pub(crate) fn declare(
     secrets: &[Place],
 ) -> Result<(), FileError> {
     for (connect, place) in connects {
-        let resource = KafkaConnect::declared(&connect);
+        let resource = ManagedConnect::declared(&connect);
         let name = &resource.name;
         let cluster = &resource.spec.cluster;
         if clusters.iter().flat_map(|it| &it.connects).any(|other| other.resource.name == *name) {
@@ -48,7 +48,7 @@ pub(crate) fn declare(
         cluster.connects.push(Declared::new(resource, place, cluster, secrets)?);
     }
     for (connector, place) in connectors {
-        let connector = KafkaConnector::declared(&connector);
+        let connector = ManagedConnector::declared(&connector);
         let name = &connector.name;
         let connect = &connector.spec.connect;
         let mut connects = clusters.iter_mut().flat_map(|it| &mut it.connects);
@@ -117,7 +117,7 @@ fn find_secret(name: &str, namespace: &str, secrets: &[Place]) -> Result<Secret,
 
 impl Declared {
     fn new(
-        resource: KafkaConnect,
+        resource: ManagedConnect,
         place: Place,
         cluster: &Resources,
         secrets: &[Place],
@@ -151,7 +151,7 @@ impl Declared {
                 spec.cluster
             );
             let (id, user) = found.ok_or_else(|| place.error_at("spec.user", message))?;
-            KafkaConnect::check_login(&user.resource).map_err(|verdict| at_field(&place, &verdict))?;
+            ManagedConnect::check_login(&user.resource).map_err(|verdict| at_field(&place, &verdict))?;
             Ok::<_, FileError>(id.clone())
         });
 

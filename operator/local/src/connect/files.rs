@@ -8,9 +8,9 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::Path;
 
 use env::machine::Machine;
-use plan::connect::{Settings, heap_options, properties};
-use plan::connectors::{Workers, with_secrets_in};
-use plan::managed::Grants;
+use plan::kinds::connect::{Settings, heap_options, properties};
+use plan::kinds::connectors::{Workers, with_secrets_in};
+use plan::rules::grants::Grants;
 use serde_json::json;
 
 use super::LocalConnect;

@@ -4,8 +4,9 @@ use api::KafkaConnectStatus;
 use connectors::Connect;
 use futures::StreamExt;
 use jiff::{Timestamp, Unit};
-use plan::connectors::{ConnectorError, KafkaConnector, Redactor, Workers};
-use plan::managed::Verdict;
+use plan::kinds::connectors::{ConnectorError, ManagedConnector, Workers};
+use plan::objects::verdict::Verdict;
+use plan::rules::redact::Redactor;
 use plan::{Health, Reason};
 use serde_json::json;
 
@@ -17,7 +18,7 @@ const CONCURRENCY: usize = 8;
 pub(super) struct Statuses<'a> {
     connect: LocalConnect<'a>,
     pub(super) status: KafkaConnectStatus,
-    connectors: Vec<KafkaConnector>,
+    connectors: Vec<ManagedConnector>,
     /// The content of the file.
     written: String,
     note: &'a (dyn Fn(String) + Sync),
@@ -102,7 +103,7 @@ impl<'a> Statuses<'a> {
     }
 
     pub(super) fn summary(&self) -> Vec<ReadyConnector> {
-        let summary = |connector: &KafkaConnector| {
+        let summary = |connector: &ManagedConnector| {
             let condition = connector.status.conditions.first()?.clone();
             Some(ReadyConnector {
                 name: connector.name.clone(),
@@ -129,7 +130,7 @@ impl<'a> Statuses<'a> {
         );
 
         let object = |name: &str, spec, status| json!({"metadata": {"name": name, "generation": resource.generation}, "spec": spec, "status": status});
-        let connectors = self.connectors.iter().map(|KafkaConnector { name, spec, status, .. }| {
+        let connectors = self.connectors.iter().map(|ManagedConnector { name, spec, status, .. }| {
             let spec = json!({"connect": spec.connect, "class": spec.class, "tasksMax": spec.tasks_max, "state": spec.state});
             object(name, spec, json!(status))
         });

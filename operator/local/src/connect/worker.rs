@@ -10,8 +10,8 @@ use env::{Env, machine::Machine};
 use futures::channel::oneshot::Sender;
 use futures::future::try_join_all;
 use plan::Reason;
-use plan::connect::REST_PORT;
-use plan::connectors::{Workers, summary};
+use plan::kinds::connect::REST_PORT;
+use plan::kinds::connectors::{Workers, summary};
 
 use super::statuses::Statuses;
 use super::{LocalConnect, ReadyConnect, files};

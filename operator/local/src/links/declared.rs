@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use api::kafka_mirror_link::{LinkState, MirrorMode, Side};
 use api::mirror_worker::TopicState;
 use api::{AclOperation, FileError, KafkaCluster, KafkaUserSpec, ListenerStatus, Place};
-use plan::links::{APPROVE_RECOPY, Access, Connection, KafkaMirrorLink};
-use plan::managed::{Grants, Verdict};
-use plan::secret_access::SecretRules;
-use plan::users::{ClusterFacts, Secret};
+use plan::kinds::links::{APPROVE_RECOPY, Access, Connection, ManagedLink};
+use plan::kinds::users::ClusterFacts;
+use plan::objects::secret::Secret;
+use plan::objects::verdict::Verdict;
+use plan::rules::grants::Grants;
+use plan::rules::secret_access::SecretRules;
 
 /// The namespace of a link that names none, as with kubectl.
 const DEFAULT_NAMESPACE: &str = "default";
@@ -17,7 +19,7 @@ const DEFAULT_NAMESPACE: &str = "default";
 #[derive(Debug)]
 pub(crate) struct Link {
     /// The resource, without a status.
-    pub(crate) resource: KafkaMirrorLink,
+    pub(crate) resource: ManagedLink,
     /// Its users on the clusters that authenticate clients.
     pub(crate) users: Vec<api::KafkaUser>,
     /// Its location in the manifest.
@@ -90,7 +92,7 @@ impl Link {
         };
         let references = spec.source.secret_refs().chain(spec.target.secret_refs());
         let secrets = references.filter_map(|(_, reference)| secret(&reference.name)).collect();
-        let resource = KafkaMirrorLink {
+        let resource = ManagedLink {
             namespace: metadata.namespace.clone().unwrap_or_else(|| DEFAULT_NAMESPACE.to_owned()),
             name: metadata.name,
             created_at: 0,
@@ -150,7 +152,7 @@ impl Link {
     }
 
     /// The resource, if this cluster is its target.
-    pub(crate) fn with_target(&self, cluster: &str) -> Option<&KafkaMirrorLink> {
+    pub(crate) fn with_target(&self, cluster: &str) -> Option<&ManagedLink> {
         Some(&self.resource).filter(|link| link.spec.target.cluster.as_deref() == Some(cluster))
     }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use client::{AlterConfig, AlterConfigOp, Client, ConfigResource};
 use env::machine::Machine;
-use plan::recovery::overriding_key;
+use plan::rules::recovery::overriding_key;
 
 use super::Restored;
 use crate::UpError;

@@ -10,7 +10,7 @@ use admin::topic_restore;
 use client::{Client, RemoteProblem, TopicRestoreState};
 use env::{Env, machine::Machine};
 use plan::Health;
-use plan::topics::restore::{describe, fault_verdict, is_requested_by, requester};
+use plan::kinds::topics::restore::{describe, fault_verdict, is_requested_by, requester};
 use serde::{Deserialize, Serialize};
 
 use super::{NOTE_INTERVAL, POLL_INTERVAL};

@@ -1,9 +1,9 @@
-//! Registers a cluster's schemas, by the same rules as on Kubernetes ([`plan::schemas`]).
+//! Registers a cluster's schemas, by the same rules as on Kubernetes ([`plan::kinds::schemas`]).
 
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
 
-use plan::schemas::{SchemaError, TOPIC, makes_standby};
+use plan::kinds::schemas::{SchemaError, TOPIC, makes_standby};
 use plan::{Health, Reason};
 use registrar::Registrar;
 
@@ -51,7 +51,8 @@ pub(crate) async fn register(
         schema.status.owns_compatibility = levels.contains(subject);
 
         if let Ok(registrar) = &mut registrar {
-            let attribution = plan::attribution::declared("KafkaSchema", &schema.namespace, &schema.name);
+            let attribution =
+                plan::objects::attribution::declared("KafkaSchema", &schema.namespace, &schema.name);
             registrar.attribute_to("ottla-up", &attribution);
         }
         let outcome = async { registrar.as_ref().map_err(SchemaError::clone)?.update(&schema).await }.await;

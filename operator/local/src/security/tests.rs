@@ -1,7 +1,7 @@
 use std::os::unix::fs::PermissionsExt;
 
 use jiff::SignedDuration;
-use plan::pki::CertificateInfo;
+use plan::objects::pki::CertificateInfo;
 use serde_json::json;
 
 use super::*;

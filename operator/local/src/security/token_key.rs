@@ -13,7 +13,8 @@ pub(super) fn read_or_create(data_dir: &Path, file: &str) -> Result<TokenKey, Up
     let bytes = match fs::read(&path) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            let key = plan::pki::random_password().map_err(|error| failed("create", &path, &error))?;
+            let key =
+                plan::objects::pki::random_password().map_err(|error| failed("create", &path, &error))?;
             write_private(&path, &key)?;
             for written in [&path, data_dir] {
                 fs::File::open(written)

@@ -1,3 +1,5 @@
+use client::AlterConfigOp;
+
 use super::*;
 use crate::resources::Resources;
 use crate::resources::tests::file;
@@ -11,16 +13,20 @@ fn existing(
     partition_count: i32,
     replication_factor: i16,
     configs: &[(&str, &str)],
-) -> BTreeMap<String, topics::Topic> {
+) -> BTreeMap<String, plan::objects::topic::Topic> {
     let configs = configs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
     [(
         "orders".to_owned(),
-        topics::Topic { partition_count, replication_factor: Some(replication_factor), configs },
+        plan::objects::topic::Topic {
+            partition_count,
+            replication_factor: Some(replication_factor),
+            configs,
+        },
     )]
     .into()
 }
 
-fn planned(existing: &BTreeMap<String, topics::Topic>) -> TopicsPlan {
+fn planned(existing: &BTreeMap<String, plan::objects::topic::Topic>) -> TopicsPlan {
     plan(&desired(), existing, &BTreeMap::new(), &["orders".to_owned()].into(), 1).unwrap()
 }
 

@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{FileError, KafkaCluster, KafkaUserStatus, Place};
-use plan::managed::Grants;
-use plan::users::{KafkaUser, RENEW_CREDENTIALS, Secret};
+use plan::kinds::users::{ManagedUser, RENEW_CREDENTIALS};
+use plan::objects::secret::Secret;
+use plan::rules::grants::Grants;
 
 /// A user of the manifest.
 #[derive(Debug)]
 pub(crate) struct User {
     /// The resource, without a status.
-    pub(crate) resource: KafkaUser,
+    pub(crate) resource: ManagedUser,
     /// The Secret of the manifest that has its password.
     pub(crate) password_secret: Option<Secret>,
     /// Its location in the manifest.
@@ -46,7 +47,7 @@ pub(crate) fn declared(
             namespace = Some(cluster.metadata.namespace.as_deref().unwrap_or("default").to_owned());
         }
 
-        let resource = KafkaUser {
+        let resource = ManagedUser {
             namespace: namespace.unwrap_or_default(),
             name: metadata.name,
             created_at: 0,

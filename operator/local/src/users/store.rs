@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 
 use api::KafkaUserStatus;
 use jiff::Timestamp;
-use plan::users::{RENEW_CREDENTIALS, Secret, refused};
+use plan::kinds::users::{RENEW_CREDENTIALS, refused};
+use plan::objects::secret::Secret;
 use serde::{Deserialize, Serialize};
 
 use crate::UpError;

@@ -26,7 +26,7 @@ use super::live::{certificates, identity};
 use super::validate::Valid;
 use super::validate::conflicts::Conflicts;
 use super::{Facts, Identity, Problem, Restart, stopped_sets};
-use crate::object::Object;
+use crate::objects::object::Object;
 use configuration::ConfigChange;
 use exposure::{placement, policy};
 

@@ -22,8 +22,8 @@ use super::live::{self, adoption, approval, fence, ownership, pools, stale};
 use super::names::Names;
 use super::validate::Valid;
 use super::{Facts, Problem, Restart, expansions, owned};
-use crate::object::{Object, TypedObject};
-use crate::topics::policies;
+use crate::objects::object::{Object, TypedObject};
+use crate::rules::policies;
 use crate::{Kind, ObjectId};
 
 /// The actions to take, in this order.

@@ -16,7 +16,7 @@ use super::live::{approval, diagnosis, pools, restore};
 use super::validate::{Config, Valid};
 use super::{Facts, Restart, RestartReason, is_reassigning};
 use crate::Reason;
-use crate::object::{Object, StatefulSetExt, TypedObject};
+use crate::objects::object::{Object, StatefulSetExt, TypedObject};
 
 /// Why the running cluster must not be changed now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::{FeatureStatus, KafkaCluster, KafkaClusterStatus};
 
-use super::{Assessment, BrokerConfigs, Certificates, Exposure, ObjectEvent, ServiceAccountFacts};
+use super::{Assessment, BrokerConfigs, Certificates, Exposure, ServiceAccountFacts};
+use crate::objects::event::ObjectEvent;
 use crate::{NamespacePolicy, Objects};
 
 /// The observed state of a cluster.
@@ -100,8 +101,9 @@ impl Facts {
     }
 
     /// The settings of what is written even while the spec is invalid or paused.
-    pub(in crate::cluster) fn workload_settings(&self) -> crate::workload::Settings {
-        crate::workload::Settings::switches_of(&self.cluster.spec).with_metadata(self.inherited_metadata())
+    pub(in crate::cluster) fn workload_settings(&self) -> crate::rules::workload::Settings {
+        crate::rules::workload::Settings::switches_of(&self.cluster.spec)
+            .with_metadata(self.inherited_metadata())
     }
 
     /// The facts that follow from a resource and its live objects, with nothing known from the brokers. Nodes that still

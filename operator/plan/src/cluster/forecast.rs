@@ -15,12 +15,13 @@ use super::build::exposure::placement;
 use super::build::{registry, restarts, stateful_set};
 use super::live::health::RESTORED;
 use super::live::{identity, restart_request};
-use super::names::{Names, RESTART, node_ids};
+use super::names::{Names, node_ids};
 use super::status::preview::assume_node_ports;
 use super::validate::conflicts::Conflicts;
 use super::validate::validate;
 use super::{BrokerConfigs, Facts, Inputs, Problem, RestartReason, owned};
-use crate::object::{Object, StatefulSetExt, TypedObject, controller_reference};
+use crate::objects::labels::RESTART;
+use crate::objects::object::{Object, StatefulSetExt, TypedObject, controller_reference};
 use crate::{Objects, Reason};
 
 /// Stands for the operator's image, which no manifest names.

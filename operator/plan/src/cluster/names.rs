@@ -3,7 +3,8 @@
 use api::{KafkaCluster, Listener, ListenerType, Pool, Role};
 use render::Address;
 
-use crate::object::{StringMap, string_map};
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::{StringMap, string_map};
 use crate::{Kind, ObjectId};
 
 /// On a PVC: the Kafka cluster ID.
@@ -20,8 +21,6 @@ pub const PLACEMENT: &str = "ottla.dev/placement";
 pub const RACK: &str = "ottla.dev/rack";
 /// The image and resources requested for a pod's broker, and the last value of the restart annotation.
 pub const BROKER: &str = "ottla.dev/broker";
-/// On a `KafkaCluster`: a new value requests a rolling restart. On a pod: any value requests a restart of that pod.
-pub const RESTART: &str = "ottla.dev/restart";
 /// On a `KafkaCluster`: a new value requests new node and listener certificates. On their Secret: the last value.
 pub const RENEW_CERTIFICATES: &str = "ottla.dev/renew-certificates";
 /// On a `KafkaCluster`: a new value requests a recovery point.
@@ -33,8 +32,6 @@ pub const NEXT_VALID_UNTIL: &str = "ottla.dev/next-valid-until";
 pub const PREVIEW: &str = "ottla.dev/preview";
 /// On a `KafkaCluster`: the hash of the approved plan.
 pub const APPROVED: &str = "ottla.dev/approved-plan";
-/// The label with the cluster's name.
-pub const CLUSTER: &str = "ottla.dev/cluster";
 /// The label with the pool's name.
 pub const POOL: &str = "ottla.dev/pool";
 /// The label of pods that clients can connect to.
@@ -124,7 +121,7 @@ impl Names<'_> {
 
     /// The Secret of the nodes' certificates.
     pub(crate) fn certificates(&self) -> String {
-        crate::security_names::node_certificates(self.cluster())
+        crate::objects::security_names::node_certificates(self.cluster())
     }
 
     /// The PDB of dedicated controllers.
@@ -232,7 +229,7 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
         ObjectId::new(Kind::NetworkPolicy, name),
     ];
     if cluster.spec.is_secured() {
-        ids.push(ObjectId::new(Kind::Secret, crate::security_names::listener_files(name)));
+        ids.push(ObjectId::new(Kind::Secret, crate::objects::security_names::listener_files(name)));
     }
 
     ids.extend(cluster.spec.listeners.iter().flat_map(|listener| service_ids(cluster, listener)));

@@ -8,11 +8,12 @@
 
 use api::{Pool, Role};
 
-use super::live::pods::{PodFailure, PodState, find, is_ready, state};
+use super::live::pods::{find, is_ready};
 use super::names::{Names, RACK, node_ids};
 use super::{Facts, Problem, Restart, RestartReason};
 use crate::Reason;
-use crate::object::ObjectExt;
+use crate::objects::object::ObjectExt;
+use crate::rules::workload::pod_state::{PodFailure, PodState, pod_state};
 
 /// The turns of the ready pods, in order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -115,7 +116,7 @@ fn pods_that_may_join(facts: &Facts, restarts: &[Restart], first: &Restart) -> V
 /// Fails with the problem of the first pod that does not meet the requirement.
 fn check_pods(facts: &Facts, requirement: Requirement, waiting_count: usize) -> Result<(), Problem> {
     for pod in facts.cluster.spec.pools.iter().flat_map(|pool| staying_pods(facts, pool)) {
-        match find(facts, &pod).map(state) {
+        match find(facts, &pod).map(pod_state) {
             Some(PodState::Ready) => {}
             Some(PodState::Starting(_) | PodState::Failing { .. }) if requirement == Requirement::Present => {
             }

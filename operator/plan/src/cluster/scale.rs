@@ -23,8 +23,8 @@ use super::live::pods;
 use super::live::pools::is_reassigning;
 use super::names::{CLUSTER_ID, DRAINED, FORMED, Names, broker_pools, controller_pools, node_ids};
 use super::{Facts, Problem, owned, were_all_nodes_ready};
-use crate::balance::PlacedPartition;
-use crate::object::{Object, ObjectExt, Patch, string_map};
+use crate::cluster::balance::PlacedPartition;
+use crate::objects::object::{Object, ObjectExt, Patch, string_map};
 use crate::{Kind, ObjectId, Reason};
 
 /// A StatefulSet scaled down by the nodes that are being removed.

@@ -10,7 +10,7 @@ use api::{ClusterState, KafkaClusterStatus, MovesStatus, PoolStatus, RestoreStat
 use super::build::listeners;
 use super::change::ObjectChange;
 use super::compare::Plan;
-use super::live::pods::{PodFailure, PodState, find, state, stuck_terminating};
+use super::live::pods::{find, stuck_terminating};
 use super::live::{
     bucket_wait, corrections, diagnosis, failed_volumes, health, image, inherited_config, lost_volumes,
     point_requests, remote, restore, rollout, secret_backup, service_accounts, topic_policies,
@@ -18,7 +18,8 @@ use super::live::{
 use super::names::{Names, node_ids};
 use super::validate::configuration;
 use super::{Concern, Facts, PointResponse, Problem, balanced_brokers};
-use crate::secret_backup::SecretBackupError;
+use crate::objects::secret_backup::SecretBackupError;
+use crate::rules::workload::pod_state::{PodFailure, PodState, pod_state};
 use crate::{Health, Reason, condition, conditions};
 
 /// The outcome of applying a [`Plan`], for the status.
@@ -57,7 +58,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
             replicas: facts.desired_replicas(pool),
             ready: node_ids(pool)
                 .filter(|id| !facts.leaving.contains(id))
-                .filter(|id| pod_state(facts, &Names(&facts.cluster).pod(pool, *id)) == Some(PodState::Ready))
+                .filter(|id| state_of(facts, &Names(&facts.cluster).pod(pool, *id)) == Some(PodState::Ready))
                 .count() as u32,
         })
         .collect();
@@ -206,7 +207,7 @@ fn verdict(
         return (health, Cause::Own(problem.reason), all.join("; "));
     }
 
-    let failing = pods().find_map(|pod| match pod_state(facts, &pod) {
+    let failing = pods().find_map(|pod| match state_of(facts, &pod) {
         Some(PodState::Failing { reason, details }) => Some((reason, format!("pod {pod}: {details}"))),
         _ => None,
     });
@@ -258,7 +259,7 @@ fn verdict(
         return (Health::Ready, Cause::Own(Reason::Ready), nodes);
     }
 
-    let details = pods().find_map(|pod| match pod_state(facts, &pod) {
+    let details = pods().find_map(|pod| match state_of(facts, &pod) {
         None => Some(format!("waiting for the StatefulSet controller to create pod {pod}")),
         Some(PodState::Starting(_)) if health::lags(facts, &pod) => {
             Some(format!("pod {pod} is not ready until all of its replicas are in sync"))
@@ -308,6 +309,6 @@ fn with_restore(
     (state, cause, message)
 }
 
-fn pod_state(facts: &Facts, name: &str) -> Option<PodState> {
-    find(facts, name).map(state)
+fn state_of(facts: &Facts, name: &str) -> Option<PodState> {
+    find(facts, name).map(pod_state)
 }

@@ -813,9 +813,10 @@ fn an_invalid_spec_changes_nothing() {
 
 #[test]
 fn resources_in_the_spec_override_the_defaults() {
-    let resources = |yaml: &str| json!(crate::pod_spec::resources(Some(&api::from_yaml(yaml).unwrap())));
+    let resources =
+        |yaml: &str| json!(crate::objects::pod_spec::resources(Some(&api::from_yaml(yaml).unwrap())));
     assert_eq!(
-        json!(crate::pod_spec::resources(None)),
+        json!(crate::objects::pod_spec::resources(None)),
         json!({"requests": {"cpu": "100m", "memory": "128Mi"}})
     );
     assert_eq!(

@@ -42,7 +42,7 @@ pub(super) enum Config {
 /// Fails if nothing can be planned from the spec.
 pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
     let mut violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
-    violations.extend(crate::kerberos::rule_violations(&facts.cluster.spec));
+    violations.extend(crate::objects::kerberos::rule_violations(&facts.cluster.spec));
     violations.extend(remote::violation(facts));
     violations.extend(bootstrap_name_violation(facts));
     violations.extend(templates::for_pools(facts));

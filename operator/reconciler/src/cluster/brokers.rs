@@ -8,7 +8,7 @@ use env::Env;
 use model::{ConfigType, NodeId};
 use parking_lot::Mutex;
 use plan::cluster::{Broker, BrokerConfigs, ConfigChange, Facts};
-use plan::topics::policies;
+use plan::rules::policies;
 
 use crate::catalog::Key;
 

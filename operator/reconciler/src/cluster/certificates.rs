@@ -183,7 +183,7 @@ fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
         )?,
         // Nodes check no host names, so it must not be valid for a server.
         registry_keystore: keystore(
-            plan::pki::REGISTRY_COMMON_NAME,
+            plan::objects::pki::REGISTRY_COMMON_NAME,
             vec![ExtendedKeyUsagePurpose::ClientAuth],
         )?,
         authority: certificate,

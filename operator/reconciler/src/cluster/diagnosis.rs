@@ -5,7 +5,8 @@ use futures::future::join_all;
 use k8s_openapi::api::events::v1::Event;
 use kube::Api;
 use kube::api::ListParams;
-use plan::cluster::{Facts, ObjectEvent};
+use plan::cluster::Facts;
+use plan::objects::event::ObjectEvent;
 
 use crate::catalog::Key;
 use crate::context::Context;

@@ -5,7 +5,8 @@ use k8s_openapi::api::core::v1::Node;
 use kube::Api;
 use kube::api::ListParams;
 use plan::Kind;
-use plan::cluster::{CLUSTER, Concern, Facts, Problem, ROUTE_VERSIONS, SLICE_MANAGER};
+use plan::cluster::{Concern, Facts, Problem, ROUTE_VERSIONS, SLICE_MANAGER};
+use plan::objects::labels::CLUSTER;
 
 use super::write::problem;
 use crate::apply::{objects, to_object};

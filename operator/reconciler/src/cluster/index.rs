@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kube::api::{ObjectMeta, PartialObjectMeta};
 use kube::runtime::watcher::Event;
 use parking_lot::Mutex;
-use plan::cluster::CLUSTER;
+use plan::objects::labels::CLUSTER;
 use plan::{Kind, ObjectId};
 
 use crate::catalog::Key;

@@ -4,7 +4,7 @@ use env::Env;
 use kube::api::Patch;
 use plan::Reason;
 use plan::cluster::Problem;
-use plan::interruption::{Interruption, unobserved};
+use plan::rules::interruption::{Interruption, unobserved};
 use serde_json::json;
 
 use super::observe;

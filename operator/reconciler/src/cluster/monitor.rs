@@ -12,7 +12,8 @@ use env::Env;
 use futures::stream::{self, FuturesUnordered, Stream, StreamExt};
 use model::Instant;
 use parking_lot::Mutex;
-use plan::cluster::{Assessment, Facts, Outage, Probe, Topology};
+use plan::cluster::{Assessment, Facts, Probe, Topology};
+use plan::objects::outage::Outage;
 use tokio::sync::Semaphore;
 
 use super::probe::{Connections, probe};

@@ -118,7 +118,8 @@ pub(super) async fn observe<E: Env>(
     let health = worker.monitor.observe(&env, key, &base).await;
     let events = super::diagnosis::events(context, key, &base).await;
     let client = worker.brokers.client(&env, key, plan::cluster::ready_brokers(&base));
-    let attribution = plan::attribution::stored("KafkaCluster", &key.namespace, &key.name, base.generation);
+    let attribution =
+        plan::objects::attribution::stored("KafkaCluster", &key.namespace, &key.name, base.generation);
     let client = client.map(|client| client.on_behalf_of(&attribution));
     let configs = broker_configs(key, &base, client.as_ref()).await;
     let features = match client.as_ref().filter(|_| configs.is_some()) {

@@ -119,7 +119,7 @@ pub(super) async fn roll<E: Env>(
 pub(super) async fn unavailable_partitions<E: Env>(client: &Client<E>, plan: &Plan) -> Vec<String> {
     let nodes =
         plan.restarts.iter().filter(|restart| restart.is_broker).map(|restart| NodeId(restart.node_id));
-    plan::cluster::summarize_partitions(
+    plan::objects::partitions::summarize_partitions(
         &gate::unavailable_partitions(client, &nodes.collect()).await.unwrap_or_default(),
     )
 }

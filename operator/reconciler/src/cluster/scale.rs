@@ -13,7 +13,7 @@ use gate::{Layout, MayRemove, MayShutDown, NodeState, Unregistered, VoterChange}
 use kube::api::{DeleteParams, Preconditions};
 use model::{NodeId, TopicPartition};
 use plan::Reason;
-use plan::balance::PlacedPartition;
+use plan::cluster::balance::PlacedPartition;
 use plan::cluster::{Facts, ObjectChange, Plan, Problem, Retired, Shrink};
 use plan::{Object, ObjectExt, ObjectId};
 use render::{Address, CONTROLLER_LISTENER};

@@ -4,7 +4,7 @@ use api::{SecretRestorePhase, SecretRestoreStatus};
 use client::Client;
 use env::Env;
 use plan::cluster::{Concern, Facts, Problem};
-use plan::secret_backup::{CAS_ENTRY, REFUSED_ENTRY, SecretBackupError};
+use plan::objects::secret_backup::{CAS_ENTRY, REFUSED_ENTRY, SecretBackupError};
 
 use super::Worker;
 use super::write::write;

@@ -12,7 +12,7 @@ use hyper::Request;
 use hyper::header::ACCEPT;
 use model::Instant;
 use plan::cluster::ServiceAccountFacts;
-use plan::service_accounts::{DISCOVERY_PATH, KEYS_PATH, key_file, wildcard_filter};
+use plan::objects::service_accounts::{DISCOVERY_PATH, KEYS_PATH, key_file, wildcard_filter};
 use tokio::sync::Mutex;
 
 use super::Worker;

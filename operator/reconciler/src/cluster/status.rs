@@ -8,8 +8,8 @@ use env::Env;
 use kube::api::Patch;
 use plan::Reason;
 use plan::cluster::{Certificates, Concern, Restart, were_all_nodes_ready};
-use plan::managed::Grants;
-use plan::users::ClusterFacts;
+use plan::kinds::users::ClusterFacts;
+use plan::rules::grants::Grants;
 use serde_json::json;
 
 use super::act::ActOutcome;

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use env::Env;
 use plan::Reason;
-use plan::connectors::{ConnectorError, ConnectorOutcome, Redactor};
-use plan::managed::ResourceEvent;
+use plan::kinds::connectors::{ConnectorError, ConnectorOutcome};
+use plan::objects::verdict::ResourceEvent;
+use plan::rules::redact::Redactor;
 
 use super::workers::{self, Reached};
 use super::{Connectors, Report, Resource};

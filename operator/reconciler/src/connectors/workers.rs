@@ -9,9 +9,9 @@ use env::Env;
 use k8s_openapi::api::core::v1::{self, Namespace, Pod};
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
-use plan::connect::{CONNECT, KafkaConnect, REST_PORT, SECRETS_DIRECTORY};
-use plan::connectors::{ConnectorError, Live, Workers};
-use plan::users::Secret;
+use plan::kinds::connect::{CONNECT, ManagedConnect, REST_PORT, SECRETS_DIRECTORY};
+use plan::kinds::connectors::{ConnectorError, Live, Workers};
+use plan::objects::secret::Secret;
 
 use crate::catalog::Key;
 use crate::connects::Connects;
@@ -86,7 +86,7 @@ pub(super) async fn reach<E: Env>(
 }
 
 /// The workers store each change of a connector in the cluster that they are connected to.
-fn check_mode<E: Env>(context: &Context<E>, connect: &KafkaConnect) -> Result<(), ConnectorError> {
+fn check_mode<E: Env>(context: &Context<E>, connect: &ManagedConnect) -> Result<(), ConnectorError> {
     let Some(bound) = &connect.status.external_cluster else { return Ok(()) };
     let key = Key { namespace: bound.namespace.clone(), name: bound.name.clone() };
 
@@ -105,7 +105,7 @@ async fn read_connect<E: Env>(
     context: &Context<E>,
     key: &Key,
     has_deletions: bool,
-) -> Result<KafkaConnect, ConnectorError> {
+) -> Result<ManagedConnect, ConnectorError> {
     if has_deletions {
         let namespace =
             visible(Api::<Namespace>::all(context.kube.clone()).get_metadata_opt(&key.namespace).await);
@@ -138,7 +138,7 @@ async fn read_secrets<E: Env>(
 }
 
 fn facts(
-    connect: &KafkaConnect,
+    connect: &ManagedConnect,
     ready: &[&Pod],
     secrets: &BTreeMap<String, Secret>,
     now: jiff::Timestamp,

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use env::Env;
 use plan::Reason;
-use plan::connect::{Inputs, KafkaConnect, listed_secret};
-use plan::external::{Target, not_connected};
-use plan::managed::{ClusterAvailability, Verdict};
-use plan::secret_access::Reader;
-use plan::users::Secret;
+use plan::kinds::connect::{Inputs, ManagedConnect, listed_secret};
+use plan::objects::secret::Secret;
+use plan::objects::verdict::Verdict;
+use plan::rules::external::{Target, not_connected};
+use plan::rules::managed::ClusterAvailability;
+use plan::rules::secret_access::Reader;
 
 use super::Connects;
 use crate::context::Context;
@@ -91,7 +92,7 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
 /// Checks every Secret that the spec names, and returns those of `spec.secrets`.
 async fn listed_secrets<E: Env>(
     context: &Context<E>,
-    connect: &KafkaConnect,
+    connect: &ManagedConnect,
 ) -> Result<BTreeMap<String, Secret>, Verdict> {
     let mut listed = BTreeMap::new();
     let named = connect.named_secrets();
@@ -117,7 +118,7 @@ async fn listed_secrets<E: Env>(
 /// The principal's name, and its Secret, which is empty if the operator makes no credentials for it.
 async fn user<E: Env>(
     context: &Context<E>,
-    connect: &KafkaConnect,
+    connect: &ManagedConnect,
     name: &str,
 ) -> Result<(String, Secret), Verdict> {
     let users = context.namespaced::<RawResource>(&connect.namespace, &Users::api_resource());

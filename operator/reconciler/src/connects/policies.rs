@@ -3,14 +3,16 @@
 use client::{Client, ClientError, CreateTopic};
 use env::Env;
 use model::ErrorCode;
-use plan::connect::KafkaConnect;
-use plan::managed::{Grants, Verdict};
-use plan::topics::{Topic, policies};
+use plan::kinds::connect::ManagedConnect;
+use plan::objects::topic::Topic;
+use plan::objects::verdict::Verdict;
+use plan::rules::grants::Grants;
+use plan::rules::policies;
 
 /// Fails if the workers do not exist yet, and may not create their topics.
 pub(super) async fn check<E: Env>(
     client: &Client<E>,
-    connect: &KafkaConnect,
+    connect: &ManagedConnect,
     grants: &Grants,
 ) -> Result<(), Verdict> {
     let has_workers = connect.status.group_id.is_some();
@@ -34,7 +36,7 @@ pub(super) async fn check<E: Env>(
             && response.code == ErrorCode::PolicyViolation
         {
             let refusal = response.message.unwrap_or_else(|| response.code.to_string());
-            return Err(KafkaConnect::refused_by_policy(&refusal));
+            return Err(ManagedConnect::refused_by_policy(&refusal));
         }
     }
     Ok(())

@@ -8,8 +8,8 @@ use client::{Client, IsolationLevel, OffsetSpec};
 use env::Env;
 use mirroring::Traces;
 use model::{ErrorCode, TopicPartition};
-use plan::connect::{KafkaConnect, StorageTopic};
-use plan::managed::Verdict;
+use plan::kinds::connect::{ManagedConnect, StorageTopic};
+use plan::objects::verdict::Verdict;
 
 use crate::catalog::{ClusterEntry, Key};
 use crate::context::Context;
@@ -21,7 +21,7 @@ const READ_TIME_MAX: Duration = Duration::from_secs(15);
 /// Fails unless `cluster` has the workers' connectors and offsets.
 pub(super) async fn check_move<E: Env>(
     context: &Context<E>,
-    connect: &KafkaConnect,
+    connect: &ManagedConnect,
     cluster: &ClusterEntry<E>,
 ) -> Result<(), Verdict> {
     let (topics, former_offsets) = futures::join!(
@@ -37,7 +37,7 @@ pub(super) async fn check_move<E: Env>(
 
 async fn read_all<E: Env>(
     context: &Context<E>,
-    connect: &KafkaConnect,
+    connect: &ManagedConnect,
     cluster: &ClusterEntry<E>,
 ) -> Result<[StorageTopic; 3]> {
     let client = checked_client(cluster, cluster.cluster_id.as_deref()).await?;
@@ -68,7 +68,7 @@ async fn read_all<E: Env>(
 }
 
 /// The topic counts as missing once its cluster's resource is deleted.
-async fn read_former_offsets<E: Env>(context: &Context<E>, connect: &KafkaConnect) -> Result<StorageTopic> {
+async fn read_former_offsets<E: Env>(context: &Context<E>, connect: &ManagedConnect) -> Result<StorageTopic> {
     let Some(former) = &connect.status.external_cluster else { return Ok(StorageTopic::Missing) };
     if !context.clusters.knows(&former.namespace) {
         bail!("the clusters of namespace '{}' are not listed", former.namespace);

@@ -5,9 +5,9 @@ use futures::future::try_join_all;
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{DeleteParams, EvictParams, ListParams, Patch, PatchParams, Preconditions};
-use plan::connect::{Inputs, Live};
-use plan::links::Runtime;
-use plan::managed::{ResourceEvent, Verdict};
+use plan::kinds::connect::{Inputs, Live};
+use plan::kinds::links::Runtime;
+use plan::objects::verdict::{ResourceEvent, Verdict};
 use plan::{Kind, ObjectExt, Reason};
 use serde_json::json;
 

@@ -9,8 +9,8 @@ use credentials::{KerberosSettings, KeytabSource, ReloadingTls, TlsSettings};
 use env::Env;
 use env::machine::ClientAuth;
 use plan::Reason;
-use plan::external::{LiveCluster, SecretValues};
-use plan::managed::Verdict;
+use plan::kinds::external_clusters::{LiveCluster, SecretValues};
+use plan::objects::verdict::Verdict;
 use security::kerberos::Keytab;
 use security::scram::ScramMechanism;
 

@@ -6,8 +6,9 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, Preconditions};
 use plan::Reason;
-use plan::links::{Files, LINK, WorkerObjects};
-use plan::managed::Verdict;
+use plan::kinds::links::{Files, WorkerObjects};
+use plan::objects::labels::LINK;
+use plan::objects::verdict::Verdict;
 use plan::{Kind, Object, ObjectExt};
 use serde_json::Value;
 

@@ -7,10 +7,10 @@ use api::KafkaUserSpec;
 use api::kafka_mirror_link::{LinkSide, Side};
 use env::Env;
 use plan::ObjectExt;
-use plan::links::{Connection, LinkUser, Stored, UserStep};
-use plan::managed::Verdict;
-use plan::secret_access::{Reader, SecretRules};
-use plan::users::Secret;
+use plan::kinds::links::{Connection, LinkUser, Stored, UserStep};
+use plan::objects::secret::Secret;
+use plan::objects::verdict::Verdict;
+use plan::rules::secret_access::{Reader, SecretRules};
 
 use super::Resource;
 use super::objects::{delete, get, kafka_users};

@@ -9,8 +9,8 @@ use client::ClientError;
 use env::Env;
 use plan::Health;
 use plan::Reason;
-use plan::links::{LinkOutcome, Observed, Runtime, Stored, WorkerObjects, revision};
-use plan::managed::Verdict;
+use plan::kinds::links::{LinkOutcome, Observed, Runtime, Stored, WorkerObjects, revision};
+use plan::objects::verdict::Verdict;
 
 use super::{Report, Resource, objects, sides};
 use crate::context::Context;

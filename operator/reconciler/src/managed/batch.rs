@@ -10,10 +10,11 @@ use client::{Client, ClientError};
 use env::Env;
 use futures::{StreamExt, stream};
 use plan::Reason;
-use plan::cluster::Outage;
-use plan::managed::{Approach, ClusterAvailability, ManagedSpec, ManagedStatus, Verdict};
-use plan::recovery::{Inheritance, Owning};
-use plan::users::UserCounts;
+use plan::kinds::users::UserCounts;
+use plan::objects::outage::Outage;
+use plan::objects::verdict::{Approach, Verdict};
+use plan::rules::managed::{ClusterAvailability, ManagedSpec, ManagedStatus};
+use plan::rules::recovery::{Inheritance, Owning};
 
 use super::kind::Object;
 use super::queue::{Item, Requeue};

@@ -1,4 +1,4 @@
-//! The first step of every batch: applies the rules of [`plan::external`] that are the same for all kinds.
+//! The first step of every batch: applies the rules of [`plan::rules::external`] that are the same for all kinds.
 //!
 //! A resource that passes has a status about the batch's cluster, and deletes only what that cluster allows. A batch
 //! that has nothing to do with an external cluster passes whole, and costs no request.
@@ -8,10 +8,12 @@ use std::time::Duration;
 
 use api::KafkaExternalClusterSpec;
 use env::Env;
-use plan::external::{self, BindingStep, BoundStatus, External, Target};
-use plan::managed::{Approach, ClusterAvailability, Grants, ManagedSpec, ManagedStatus};
-use plan::recovery::{Inheritance, Owning};
-use plan::users::UserCounts;
+use plan::kinds::users::UserCounts;
+use plan::objects::verdict::Approach;
+use plan::rules::external::{self, BindingStep, BoundStatus, External, Target};
+use plan::rules::grants::Grants;
+use plan::rules::managed::{ClusterAvailability, ManagedSpec, ManagedStatus};
+use plan::rules::recovery::{Inheritance, Owning};
 use serde::Deserialize;
 
 use super::kind::Object;

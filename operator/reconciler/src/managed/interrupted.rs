@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
-use plan::interruption::Interruption;
+use plan::rules::interruption::Interruption;
 
 use super::{Kind, Outcomes, Report, Requeue, Resource};
 use crate::context::Context;

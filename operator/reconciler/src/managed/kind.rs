@@ -9,10 +9,12 @@ use api::UnmanagedStatus;
 use client::{Client, ClientError};
 use env::Env;
 use kube::api::ApiResource;
-use plan::cluster::Outage;
-use plan::external::BoundStatus;
-use plan::managed::{Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, Verdict};
-use plan::users::UserCounts;
+use plan::kinds::users::UserCounts;
+use plan::objects::outage::Outage;
+use plan::objects::verdict::{Approach, Verdict};
+use plan::rules::external::BoundStatus;
+use plan::rules::grants::Grants;
+use plan::rules::managed::{ClusterAvailability, Managed, ManagedSpec, ManagedStatus};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

@@ -1,4 +1,4 @@
-//! Keeps the record of owners in each cluster (see [`plan::recovery`]) equal to the resources of a kind.
+//! Keeps the record of owners in each cluster (see [`plan::rules::recovery`]) equal to the resources of a kind.
 //!
 //! This is no part of a batch, because a resource without a finalizer is deleted without one.
 
@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use env::Env;
 use model::Instant;
-use plan::cluster::Outage;
-use plan::recovery::{Inheritance, Owning, owner_changes};
+use plan::objects::outage::Outage;
+use plan::rules::recovery::{Inheritance, Owning, owner_changes};
 
 use super::kind::Object;
 use super::queue::WorkQueue;

@@ -7,7 +7,8 @@ use env::Env;
 use kube::core::DynamicObject;
 use plan::Health;
 use plan::Reason;
-use plan::managed::{ManagedStatus, ResourceEvent, Verdict};
+use plan::objects::verdict::{ResourceEvent, Verdict};
+use plan::rules::managed::ManagedStatus;
 
 use super::{Kind, Requeue, Resource, write};
 use crate::context::Context;

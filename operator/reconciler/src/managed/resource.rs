@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use plan::managed::Managed;
+use plan::rules::managed::Managed;
 use serde_json::Value;
 
 use super::kind::{Kind, Object};
@@ -21,7 +21,7 @@ pub(crate) struct Resource<K: Kind> {
     pub(super) finalizers: Vec<String>,
     /// `metadata.deletionTimestamp`.
     pub(crate) deleted_at: Option<jiff::Timestamp>,
-    /// The annotation [`plan::links::HOME_NAMESPACE`].
+    /// The annotation [`plan::kinds::links::HOME_NAMESPACE`].
     pub(crate) home_namespace: Option<String>,
     pub(crate) object: Object<K>,
 }
@@ -44,7 +44,7 @@ impl<K: Kind> Resource<K> {
             home_namespace: metadata
                 .annotations
                 .as_ref()
-                .and_then(|all| all.get(plan::links::HOME_NAMESPACE).cloned()),
+                .and_then(|all| all.get(plan::kinds::links::HOME_NAMESPACE).cloned()),
             version: metadata.resource_version?.parse().ok()?,
             object: Managed {
                 namespace: namespace.clone(),
@@ -72,7 +72,12 @@ impl<K: Kind> Resource<K> {
 
     /// How the audit log names this version of it.
     pub(crate) fn attribution(&self) -> String {
-        plan::attribution::stored(K::NAME, &self.key.namespace, &self.key.name, self.object.generation)
+        plan::objects::attribution::stored(
+            K::NAME,
+            &self.key.namespace,
+            &self.key.name,
+            self.object.generation,
+        )
     }
 
     /// See [`Kind::claim`].

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Api;
 use kube::core::ObjectMeta;
-use plan::managed::ClusterAvailability;
+use plan::rules::managed::ClusterAvailability;
 
 use super::queue::Item;
 use super::{InKafka, Kind, Resource};

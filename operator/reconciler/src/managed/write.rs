@@ -31,7 +31,8 @@ pub(crate) async fn record_namespace<E: Env, K: Kind>(
     if resource.home_namespace.is_some() {
         return Ok(resource);
     }
-    let body = json!({"metadata": {"annotations": {(plan::links::HOME_NAMESPACE): resource.key.namespace}}});
+    let body =
+        json!({"metadata": {"annotations": {(plan::kinds::links::HOME_NAMESPACE): resource.key.namespace}}});
     let outcome = patch(context, &resource, /* is_status */ false, body).await;
     written(resource, outcome)
 }

@@ -1,7 +1,7 @@
 //! The series of `KafkaConnector` resources.
 
 use api::ConnectorState;
-use plan::connectors::KafkaConnector;
+use plan::kinds::connectors::ManagedConnector;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
@@ -42,7 +42,7 @@ impl ConnectorSeries {
     }
 
     /// Sets the series of one connector, or with `None` removes them.
-    pub(crate) fn set(&self, key: &Key, connect: &str, connector: Option<&KafkaConnector>) {
+    pub(crate) fn set(&self, key: &Key, connect: &str, connector: Option<&ManagedConnector>) {
         let set = |family: &Family<Labels, Gauge>, labels: &Labels, value: Option<i64>| match value {
             Some(value) => drop(family.get_or_create(labels).set(value)),
             None => drop(family.remove(labels)),

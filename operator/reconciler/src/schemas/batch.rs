@@ -6,8 +6,8 @@ use std::time::Duration;
 use api::KafkaSchemaStatus;
 use env::Env;
 use plan::Health;
-use plan::managed::Verdict;
-use plan::schemas::SchemaError;
+use plan::kinds::schemas::SchemaError;
+use plan::objects::verdict::Verdict;
 use registrar::Registrar;
 
 use super::{Schemas, connect};

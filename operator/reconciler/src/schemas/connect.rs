@@ -7,8 +7,8 @@ use env::Env;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use kube::api::ListParams;
-use plan::links::KafkaMirrorLink;
-use plan::schemas::{SchemaError, TOPIC, makes_standby};
+use plan::kinds::links::ManagedLink;
+use plan::kinds::schemas::{SchemaError, TOPIC, makes_standby};
 use registrar::Registrar;
 use render::CertificateFiles;
 
@@ -52,7 +52,7 @@ fn external_registrar<E: Env>(
 
 /// The key and the certificate of the cluster's nodes.
 async fn keystore<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<String, SchemaError> {
-    let name = plan::security_names::node_certificates(&key.name);
+    let name = plan::objects::security_names::node_certificates(&key.name);
     let failed = |cause: String| {
         SchemaError::Transient(format!("failed to read the node certificate from Secret {name}: {cause}"))
     };
@@ -67,7 +67,7 @@ async fn keystore<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<String, Sch
 /// The id of the link that copies the registry's topic to the cluster, or is about to.
 async fn standby_link<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Option<String>, SchemaError> {
     let grants = &batch.cluster.grants;
-    let copies_schemas = |link: &KafkaMirrorLink| {
+    let copies_schemas = |link: &ManagedLink| {
         link.cluster_of(Side::Target) == Some((&key.namespace, &key.name))
             && makes_standby(link, grants)
             && mirror::selects_topic(&link.spec.settings, TOPIC)

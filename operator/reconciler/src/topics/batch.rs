@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use admin::clients::Clients;
-use client::{AttributedTopic, Client, ClientError, call_separately};
+use client::{AttributedTopic, Client, ClientError, CreateTopic, call_separately};
 use env::Env;
-use plan::managed::{ResourceEvent, Verdict};
-use plan::topics::inherited::Recorded;
-use plan::topics::policies::Policies;
-use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
+use plan::kinds::topics::inherited::Recorded;
+use plan::kinds::topics::{self, Change, LiveTopic, TopicAction};
+use plan::objects::topic::Topic;
+use plan::objects::verdict::{ResourceEvent, Verdict};
+use plan::rules::policies::Policies;
 use plan::{Health, Reason};
 
 use super::inherited::{self, Origins};
@@ -37,7 +38,7 @@ pub(super) struct Task {
 struct Brokers<'a> {
     ready: usize,
     desired: usize,
-    tiering: topics::Tiering,
+    tiering: plan::rules::tiering::Tiering,
     policies: Option<&'a Policies>,
 }
 
@@ -345,7 +346,7 @@ async fn execute<E: Env>(
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
     let missing: Vec<AttributedTopic> = tasks.iter().filter_map(Task::creation).collect();
-    let mut not_created = kafka::create(client, &missing).await;
+    let mut not_created = topic_requests::create(client, &missing).await;
     let outcomes = call_separately(tasks.iter().map(|task| task.change(client)).collect()).await;
 
     let mut failures = BTreeMap::new();
@@ -382,6 +383,12 @@ impl Task {
         (self.resource.object.topic_name(), &self.desired)
     }
 
+    /// The request that creates the topic.
+    pub(super) fn new_topic(&self) -> CreateTopic {
+        let (name, topic) = self.desired();
+        topic_requests::creation(name, topic)
+    }
+
     /// The new replication factor, if it changes.
     fn new_replication_factor(&self) -> Option<i16> {
         let (_, changes) = self.changes.as_ref()?;
@@ -393,10 +400,9 @@ impl Task {
 
     /// The topic to create, if it is missing.
     fn creation(&self) -> Option<AttributedTopic> {
-        self.changes.is_none().then(|| AttributedTopic {
-            subject: self.resource.attribution(),
-            topic: kafka::creation(self.desired()),
-        })
+        self.changes
+            .is_none()
+            .then(|| AttributedTopic { subject: self.resource.attribution(), topic: self.new_topic() })
     }
 
     /// Changes the topic, if it existed.

@@ -6,7 +6,7 @@ use api::kafka_mirror_link::Side;
 use env::Env;
 use kube::Api;
 use mirroring::{Copies, Traces};
-use plan::links::KafkaMirrorLink;
+use plan::kinds::links::ManagedLink;
 
 use crate::catalog::Key;
 use crate::links::Links;
@@ -22,7 +22,7 @@ pub(super) async fn find<E: Env>(
     unfamiliar: BTreeSet<&str>,
 ) -> Result<Copies, client::ClientError> {
     let traces = Traces::read(batch.client, names).await?;
-    let mut links: Vec<KafkaMirrorLink> = Vec::new();
+    let mut links: Vec<ManagedLink> = Vec::new();
     // The id of a link that runs from a file need not be NAMESPACE.NAME.
     let is_name = |text: &str| {
         !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-".contains(&byte))
@@ -47,7 +47,7 @@ pub(super) async fn find<E: Env>(
     }
 
     let target = Some((key.namespace.as_str(), key.name.as_str()));
-    let links: Vec<&KafkaMirrorLink> =
+    let links: Vec<&ManagedLink> =
         links.iter().filter(|link| link.cluster_of(Side::Target) == target).collect();
     let mut copies = traces.copies(batch.client, &links, &batch.cluster.grants).await;
 

@@ -8,8 +8,9 @@ use api::KafkaTopicStatus;
 use client::{Client, ClientError, CreateTopic, CreatedTopic};
 use env::Env;
 use model::ErrorCode;
-use plan::managed::Verdict;
-use plan::{Reason, external};
+use plan::Reason;
+use plan::objects::verdict::Verdict;
+use plan::rules::external;
 use serde_json::json;
 
 use super::batch::Task;
@@ -127,7 +128,7 @@ async fn apply_one<E: Env>(batch: &Batch<'_, E>, task: Task) -> Result<Task, Box
         Some((live, _)) => task.change(batch.client).await.map(|()| live.id.clone()),
         None => {
             let client = batch.client.on_behalf_of(&resource.attribution());
-            let created = create(&client, kafka::creation(task.desired()), /* validate_only */ false).await;
+            let created = create(&client, task.new_topic(), /* validate_only */ false).await;
             created.map(|topic| topic.id.to_string())
         }
     };

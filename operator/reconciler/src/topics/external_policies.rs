@@ -3,13 +3,14 @@
 use client::{Client, ClientError, ConfigResource, CreateTopic};
 use env::Env;
 use plan::Reason;
-use plan::managed::Verdict;
-use plan::topics::external_policies::PolicyCheck;
-use plan::topics::{Change, Topic};
+use plan::kinds::topics::Change;
+use plan::kinds::topics::external_policies::PolicyCheck;
+use plan::objects::topic::Topic;
+use plan::objects::verdict::Verdict;
 
+use super::Topics;
 use super::batch::Task;
 use super::external::{create, failed, only};
-use super::{Topics, kafka};
 use crate::managed::{self, Batch, Requeue, concurrently, publish_event};
 
 type Report = managed::Report<Topics>;
@@ -79,7 +80,7 @@ pub(super) async fn admit<E: Env>(
 async fn defaults<E: Env>(client: &Client<E>, task: &Task) -> Result<Option<Topic>, ClientError> {
     let name = task.resource.object.topic_name();
     let Some((_, changes)) = &task.changes else {
-        return preview(client, kafka::creation(task.desired())).await;
+        return preview(client, task.new_topic()).await;
     };
 
     // A topic's own value hides the default that a reset brings back.

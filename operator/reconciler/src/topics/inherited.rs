@@ -1,4 +1,4 @@
-//! Reads and writes Kafka's record of the configs that topics have [inherited](plan::topics::inherited). An external
+//! Reads and writes Kafka's record of the configs that topics have [inherited](plan::kinds::topics::inherited). An external
 //! cluster has no such record.
 
 use std::collections::BTreeMap;
@@ -7,8 +7,8 @@ use std::sync::Arc;
 use client::ClientError;
 use env::Env;
 use plan::Reason;
-use plan::managed::Verdict;
-use plan::topics::inherited::{self, Recorded};
+use plan::kinds::topics::inherited::{self, Recorded};
+use plan::objects::verdict::Verdict;
 
 use super::Topics;
 use super::kafka::{self, Found};

@@ -1,17 +1,15 @@
-//! The requests that describe, create, change and delete topics. Each change and deletion has its own request, whose
-//! client id names the resource for the audit log.
+//! Describes, validates, changes and deletes the topics of a batch, and says what a failure means for each resource.
+//! [`topic_requests`] has the requests that `ottla up` sends too.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::Violation;
-use client::{
-    AlterConfig, AlterConfigOp, AttributedTopic, Client, ClientError, ConfigEntry, ConfigResource,
-    CreateTopic, NewPartitions, RetryClass, first_error,
-};
+use client::{Client, ClientError, ConfigEntry, ConfigResource, CreateTopic, RetryClass, first_error};
 use env::Env;
 use model::{ErrorCode, NodeId};
-use plan::topics::{Change, LiveTopic, RISK_KEYS, Topic, refused_by_kafka};
+use plan::kinds::topics::{Change, LiveTopic, RISK_KEYS, refused_by_kafka};
+use plan::objects::topic::Topic;
 
 /// The maximum number of topics per DescribeConfigs request. The response has every config, about 10 kB per topic in
 /// memory.
@@ -65,11 +63,9 @@ pub(super) async fn describe<E: Env>(client: &Client<E>, names: &[String]) -> Re
             match outcome {
                 Ok(entries) => {
                     let risk_configs = risk_configs(&entries);
-                    let own = entries.into_iter().filter(|entry| entry.source.is_own());
                     if let Some(found) = found.get_mut(&resource.name) {
                         found.risk_configs = risk_configs;
-                        found.live.topic.configs =
-                            own.map(|entry| (entry.name, entry.value.unwrap_or_default())).collect();
+                        found.live.topic.configs = topic_requests::own_configs(entries);
                     }
                 }
                 Err(error) if is_not_found(&error) => drop(found.remove(&resource.name)),
@@ -129,11 +125,7 @@ async fn partitions<E: Env>(client: &Client<E>, names: &[String]) -> Result<Desc
                 let replicas = topic.partitions.iter().map(|one| (one.index, one.replicas.as_slice()));
                 let live = LiveTopic {
                     id: topic.id.to_string(),
-                    topic: Topic {
-                        partition_count: i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX),
-                        replication_factor: gate::replication_factor(&name, replicas, &moving),
-                        configs: BTreeMap::new(),
-                    },
+                    topic: topic_requests::live_topic(&name, replicas, &moving),
                     copy_of: None,
                 };
                 let has_leaders = topic.partitions.iter().all(|partition| partition.leader != NodeId::NONE);
@@ -211,7 +203,8 @@ pub(super) async fn validate<E: Env>(
         let (now, later) = rest.split_at(fits.count().max(1));
         rest = later;
 
-        let creations: Vec<CreateTopic> = now.iter().copied().map(creation).collect();
+        let creations: Vec<CreateTopic> =
+            now.iter().map(|(name, topic)| topic_requests::creation(name, topic)).collect();
         let outcomes = client.create_topics(&creations, /* validate_only */ true).await;
         for (name, outcome) in outcomes {
             let topic = now.iter().find(|(desired, _)| *desired == name);
@@ -223,58 +216,24 @@ pub(super) async fn validate<E: Env>(
     failures
 }
 
-/// Creates topics. Returns the failures.
-pub(super) async fn create<E: Env>(
-    client: &Client<E>,
-    topics: &[AttributedTopic],
-) -> BTreeMap<String, ClientError> {
-    let uses_default = topics.iter().any(|entry| entry.topic.partition_count.is_none());
-    let default_count = if uses_default { gate::default_partition_count(client).await } else { 1 };
-    client.create_attributed_topics(topics, default_count).await
-}
-
-pub(super) fn creation((name, topic): DesiredTopic<'_>) -> CreateTopic {
-    CreateTopic {
-        name: name.to_owned(),
-        partition_count: topic.requested_partitions(),
-        replication_factor: topic.replication_factor,
-        assignments: Vec::new(),
-        configs: topic.configs.clone(),
-    }
-}
-
 /// Applies changes to a topic. After a failure it may have been changed in part.
+///
+/// A new replication factor is left to the cluster controller, which starts it with the cluster's other reassignments.
 pub(super) async fn change<E: Env>(
     client: &Client<E>,
     name: &str,
     changes: &[Change],
 ) -> Result<(), ClientError> {
-    let mut grown = Ok(());
-    let mut configs = Vec::new();
-    for change in changes {
-        match change {
-            Change::Grow { to, .. } => {
-                let growth = NewPartitions { topic: name.to_owned(), count: *to, assignments: None };
-                grown = first_error(client.create_partitions(&[growth], /* validate_only */ false).await);
-            }
-            // The cluster controller does this, together with the cluster's other reassignments.
-            Change::Resize { .. } => {}
-            Change::Set { key, value, .. } => configs.push(AlterConfig {
-                name: key.clone(),
-                op: AlterConfigOp::Set,
-                value: Some(value.clone()),
-            }),
-            Change::Reset { key, .. } => {
-                configs.push(AlterConfig { name: key.clone(), op: AlterConfigOp::Delete, value: None });
-            }
-        }
-    }
-    if configs.is_empty() {
+    let grown = match topic_requests::growth(name, changes) {
+        Some(growth) => topic_requests::grow(client, &growth).await,
+        None => Ok(()),
+    };
+
+    let alterations = topic_requests::config_alterations(changes);
+    if alterations.is_empty() {
         return grown;
     }
-
-    let alteration = BTreeMap::from([(ConfigResource::topic(name), configs)]);
-    let altered = first_error(client.incremental_alter_configs(&alteration, /* validate_only */ false).await);
+    let altered = topic_requests::alter_configs(client, name, alterations).await;
     grown.and(altered)
 }
 

@@ -1,11 +1,11 @@
-//! Requests a recovery point before topics are deleted; see [`plan::topics::last_point`].
+//! Requests a recovery point before topics are deleted; see [`plan::kinds::topics::last_point`].
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use api::{KafkaTopicStatus, PointRequestStatus};
 use env::Env;
-use plan::topics::last_point::{self, LastPoint};
+use plan::kinds::topics::last_point::{self, LastPoint};
 
 use super::Topics;
 use crate::managed::{self, Batch, Requeue, concurrently, set_status};

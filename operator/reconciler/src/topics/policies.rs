@@ -8,8 +8,8 @@ use std::sync::Arc;
 use api::TopicPolicy;
 use env::Env;
 use plan::Reason;
-use plan::managed::Verdict;
-use plan::topics::policies::{self, ClusterPolicies};
+use plan::objects::verdict::Verdict;
+use plan::rules::policies::{self, ClusterPolicies};
 use serde::Deserialize;
 
 use super::Topics;

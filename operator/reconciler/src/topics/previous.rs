@@ -1,5 +1,5 @@
 //! Records the topics that are deleted, and searches the backup for those whose names have returned; see
-//! [`plan::topics::previous`].
+//! [`plan::kinds::topics::previous`].
 //!
 //! The result is only advice, so no failure here keeps a topic from being created or deleted.
 
@@ -12,9 +12,9 @@ use api::PreviousTopicStatus;
 use client::{ClientError, TopicRestore};
 use env::Env;
 use model::Instant;
-use plan::topics::previous::{self, DeletedTopics};
-use plan::topics::restore::fault_verdict;
-use plan::topics::{KafkaTopic, LiveTopic};
+use plan::kinds::topics::previous::{self, DeletedTopics};
+use plan::kinds::topics::restore::fault_verdict;
+use plan::kinds::topics::{LiveTopic, ManagedTopic};
 use plan::{Health, Reason};
 
 use super::Topics;
@@ -34,7 +34,7 @@ pub(super) async fn record_deletions<E: Env>(batch: &Batch<'_, E>, resources: &[
     }
     let Some(deleted) = read(batch).await else { return };
 
-    let topics: Vec<&KafkaTopic> = resources.iter().map(|resource| &resource.object).collect();
+    let topics: Vec<&ManagedTopic> = resources.iter().map(|resource| &resource.object).collect();
     write(batch, &deleted.record(&topics, batch.observed_at)).await;
 }
 

@@ -1,4 +1,4 @@
-//! Applies the rules of [`plan::state_topics`] to the resources of one batch.
+//! Applies the rules of [`plan::rules::state_topics`] to the resources of one batch.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,9 +6,9 @@ use std::sync::Arc;
 use api::kafka_mirror_link::Side;
 use env::Env;
 use plan::Reason;
-use plan::managed::Verdict;
-use plan::state_topics::StateTopics;
-use plan::topics::{KafkaTopic, TopicAction};
+use plan::kinds::topics::{ManagedTopic, TopicAction};
+use plan::objects::verdict::Verdict;
+use plan::rules::state_topics::StateTopics;
 
 use super::Topics;
 use super::kafka::Found;
@@ -84,7 +84,7 @@ pub(super) async fn as_applied<E: Env>(
     state_topics: &StateTopics,
     resource: Arc<Resource>,
     found: Option<&Found>,
-) -> Result<(Arc<Resource>, KafkaTopic), Box<Report>> {
+) -> Result<(Arc<Resource>, ManagedTopic), Box<Report>> {
     let applied = match state_topics.protect_resource(&resource.object, found.map(|found| &found.live.topic))
     {
         Ok(applied) => applied,

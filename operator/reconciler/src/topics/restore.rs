@@ -1,4 +1,4 @@
-//! Requests, follows and cancels the restores of one batch's topics, as [`plan::topics::restore`] decides.
+//! Requests, follows and cancels the restores of one batch's topics, as [`plan::kinds::topics::restore`] decides.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,9 +8,11 @@ use admin::topic_restore;
 use client::{ClientError, TopicRestoreState};
 use env::Env;
 use model::Instant;
-use plan::managed::Verdict;
-use plan::topics::restore::{RestoreAction, RestoreFacts, RestorePlan, fault_verdict};
-use plan::topics::{LiveTopic, Tiering, Topic};
+use plan::kinds::topics::LiveTopic;
+use plan::kinds::topics::restore::{RestoreAction, RestoreFacts, RestorePlan, fault_verdict};
+use plan::objects::topic::Topic;
+use plan::objects::verdict::Verdict;
+use plan::rules::tiering::Tiering;
 use plan::{Health, Reason};
 
 use super::inherited::Origins;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use admin::topic_restore;
 use client::{Recovery, RemoteSelection};
 use env::Env;
-use plan::topics::Tiering;
+use plan::rules::tiering::Tiering;
 
 use super::Topics;
 use super::kafka::Found;

@@ -8,9 +8,9 @@ use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Api;
 use kube::api::{ObjectMeta, Patch, PatchParams, PostParams};
 use plan::Reason;
-use plan::managed::Verdict;
-use plan::security_names::{REFUSED_SERIALS, refused_certificates};
-use plan::users::refused::RefusedList;
+use plan::kinds::users::refused::RefusedList;
+use plan::objects::security_names::{REFUSED_SERIALS, refused_certificates};
+use plan::objects::verdict::Verdict;
 use serde_json::json;
 
 use super::Report;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use api::KafkaUserStatus;
 use env::Env;
 use plan::Reason;
-use plan::managed::ResourceEvent;
-use plan::security_names::clients_ca;
+use plan::objects::security_names::clients_ca;
+use plan::objects::verdict::ResourceEvent;
 
 use super::seal::Sealer;
 use super::{Report, Resource, kafka_failed, refused, saved};

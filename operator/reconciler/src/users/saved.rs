@@ -3,9 +3,10 @@
 use api::KafkaUserStatus;
 use env::Env;
 use plan::Reason;
-use plan::managed::{ResourceEvent, Verdict};
-use plan::secret_backup::SecretBackupError;
-use plan::users::{RENEW_CREDENTIALS, SavedCredentials, Secret};
+use plan::kinds::users::{RENEW_CREDENTIALS, SavedCredentials};
+use plan::objects::secret::Secret;
+use plan::objects::secret_backup::SecretBackupError;
+use plan::objects::verdict::{ResourceEvent, Verdict};
 
 use super::{Report, Resource, refused};
 use crate::managed::Batch;

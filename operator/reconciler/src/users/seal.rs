@@ -8,8 +8,8 @@ use api::KafkaUserStatus;
 use env::Env;
 use kube::api::{Patch, PatchParams, PostParams};
 use plan::Reason;
-use plan::managed::Verdict;
-use plan::users::SealKey;
+use plan::kinds::users::SealKey;
+use plan::objects::verdict::Verdict;
 
 use super::{Report, Resource, secrets};
 use crate::apply::FIELD_MANAGER;

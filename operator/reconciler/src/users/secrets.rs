@@ -5,9 +5,9 @@ use k8s_openapi::api::core::v1;
 use kube::Api;
 use kube::api::{Patch, PatchParams, PostParams};
 use plan::Reason;
-use plan::managed::Verdict;
-use plan::secret_access::{Reader, SecretRules};
-use plan::users::Secret;
+use plan::objects::secret::Secret;
+use plan::objects::verdict::Verdict;
+use plan::rules::secret_access::{Reader, SecretRules};
 
 use super::Resource;
 use crate::apply::FIELD_MANAGER;
@@ -72,7 +72,7 @@ fn is_generated(secret: &Secret) -> bool {
 }
 
 fn belongs_to_cluster(secret: &Secret) -> bool {
-    secret.labels.contains_key(plan::cluster::CLUSTER)
+    secret.labels.contains_key(plan::objects::labels::CLUSTER)
 }
 
 /// Makes the user's Secret `desired`, and returns its version. Fails if the Secret is not `live` any more.

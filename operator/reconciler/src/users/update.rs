@@ -9,10 +9,11 @@ use env::Env;
 use parking_lot::Mutex;
 use plan::Health;
 use plan::Reason;
-use plan::managed::{ResourceEvent, Verdict};
-use plan::recovery::owner_entry;
-use plan::users::refused::RefusedList;
-use plan::users::{Account, Facts, KafkaUser, Plan, Secret, UserCounts};
+use plan::kinds::users::refused::RefusedList;
+use plan::kinds::users::{Account, Facts, ManagedUser, Plan, UserCounts};
+use plan::objects::secret::Secret;
+use plan::objects::verdict::{ResourceEvent, Verdict};
+use plan::rules::recovery::owner_entry;
 
 use super::seal::Sealer;
 use super::{Report, Resource, catalog_failed, kafka_failed, refused, saved, secrets};
@@ -166,7 +167,7 @@ impl<E: Env> Shared<'_, E> {
     }
 
     /// Counts a new user towards `maxUsers`. One that a restore has brought back is never refused.
-    fn admit(&self, user: &KafkaUser, account: &Account) -> Result<(), Verdict> {
+    fn admit(&self, user: &ManagedUser, account: &Account) -> Result<(), Verdict> {
         if user.is_owner() {
             return Ok(());
         }
@@ -244,7 +245,7 @@ fn note_restore(plan: &mut Plan, saved: &Secret) {
     if plan.secret.as_ref().is_some_and(is_kept) {
         let note = format!(
             "the user has its credentials from before the cluster was rebuilt; for new ones, set the annotation {}",
-            plan::users::RENEW_CREDENTIALS
+            plan::kinds::users::RENEW_CREDENTIALS
         );
         plan.event = Some(ResourceEvent { is_warning: false, reason: Reason::CredentialsRestored, note });
     }

@@ -32,13 +32,13 @@ fn resources(plural: &str) -> Vec<Value> {
     };
     let foreign = json!({"cluster": "c", "clusterNamespace": "retired"});
     let finalizer = match plural {
-        "kafkatopics" => plan::topics::FINALIZER,
-        "kafkausers" => plan::users::FINALIZER,
+        "kafkatopics" => plan::kinds::topics::FINALIZER,
+        "kafkausers" => plan::kinds::users::FINALIZER,
         "kafkamirrorlinks" => {
             let link = |name, source| {
                 let spec = json!({"source": source, "target": {"cluster": "d"}, "mode": "OffsetPreserving"});
                 let mut link = object(name, spec);
-                link["metadata"]["finalizers"] = json!([plan::links::FINALIZER]);
+                link["metadata"]["finalizers"] = json!([plan::kinds::links::FINALIZER]);
                 link
             };
             return vec![link("local", json!({"cluster": "c"})), link("foreign", foreign)];

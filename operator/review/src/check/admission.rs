@@ -5,9 +5,10 @@ use api::kafka_mirror_link::{LinkState, Side};
 use api::mirror_worker::state_topic;
 use controller::{DeclaredTopic, resolve_policy_topic};
 use plan::Reason;
-use plan::connect::KafkaConnect;
-use plan::topics::{KafkaTopic, Topic};
-use plan::users::UserCounts;
+use plan::kinds::connect::ManagedConnect;
+use plan::kinds::topics::ManagedTopic;
+use plan::kinds::users::UserCounts;
+use plan::objects::topic::Topic;
 use security::topic_policy::{self, Action, Rule, Totals, Usage, Violation};
 
 use super::{Finding, Findings};
@@ -134,7 +135,7 @@ fn admit_storage_topics(
 
         let topic = resolved(cluster, &name, &topic);
         match topic_policy::refusal(&cluster.policies.check(None, &topic, totals)) {
-            Some(refusal) => findings.stalls([KafkaConnect::refused_by_policy(&refusal)]),
+            Some(refusal) => findings.stalls([ManagedConnect::refused_by_policy(&refusal)]),
             None => cluster.policies.count(totals, &name, Usage::growth(None, &topic)),
         }
     }
@@ -212,7 +213,7 @@ fn admit_copies(old: &Fleet<'_>, new: &Fleet<'_>, entry: &Entry) -> Vec<Finding>
 }
 
 /// An existing topic with a new spec. It keeps what the spec leaves open or ignores.
-pub(crate) fn updated(existing: &Topic, resource: &KafkaTopic) -> Topic {
+pub(crate) fn updated(existing: &Topic, resource: &ManagedTopic) -> Topic {
     let is_ignored = |key: &str| resource.spec.drift.mode_of(key) == DriftMode::Ignore;
     let desired = Topic::from(&resource.spec).with_live_values(existing, is_ignored);
 

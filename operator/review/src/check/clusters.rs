@@ -3,7 +3,7 @@
 use api::{KafkaClusterSpec, Violation};
 use plan::Reason;
 use plan::cluster::forecast::spec_problem;
-use plan::topics::policies;
+use plan::rules::policies;
 
 use super::{Findings, at_field};
 use crate::brokers::startup_violations;

@@ -2,7 +2,7 @@
 
 use api::ConfigValue;
 use controller::config::{ConfigKey, group_key, group_keys, topic_key, topic_keys, validate_group_configs};
-use plan::groups::{LiveQueue, QUEUE_TOPIC_KEY};
+use plan::kinds::groups::{LiveQueue, QUEUE_TOPIC_KEY};
 use plan::{Health, Reason};
 use serde::Deserialize;
 

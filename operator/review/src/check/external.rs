@@ -2,8 +2,8 @@
 
 use api::KafkaExternalClusterSpec;
 use plan::Reason;
-use plan::secret_access::Reader;
-use plan::topics::policies;
+use plan::rules::policies;
+use plan::rules::secret_access::Reader;
 
 use super::Findings;
 use super::workers::{labelled_secret, secret_rules};
@@ -13,7 +13,7 @@ use crate::input::Kind;
 pub(super) fn check(fleet: &Fleet<'_>, spec: &KafkaExternalClusterSpec, findings: &mut Findings<'_>) {
     let entry = findings.entry;
     if fleet.get(&entry.id.as_reference()).is_some() {
-        findings.stalls([plan::external::name_taken(&entry.id.name)]);
+        findings.stalls([plan::rules::external::name_taken(&entry.id.name)]);
     }
 
     if !findings.has_error_in("spec.topicPolicies") {

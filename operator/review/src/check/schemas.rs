@@ -2,7 +2,7 @@
 
 use api::{AnyResource, KafkaSchemaSpec};
 use plan::Reason;
-use plan::schemas::referenced_subject;
+use plan::kinds::schemas::referenced_subject;
 use schemas::{Dependency, Invalid, Schema, SchemaType};
 
 use super::Findings;

@@ -3,7 +3,8 @@
 use controller::config::validate_topic_configs;
 use model::ErrorCode;
 use plan::Reason;
-use plan::topics::{Change, RISK_KEYS, Risk, Topic, refused_by_kafka};
+use plan::kinds::topics::{Change, RISK_KEYS, Risk, refused_by_kafka};
+use plan::objects::topic::Topic;
 
 use super::Findings;
 use crate::fleet::{Cluster, Fleet};
@@ -54,7 +55,7 @@ pub(crate) fn risks(topic: &Topic, cluster: &Cluster<'_>) -> Vec<Risk> {
     };
 
     let effective = |key: &str| Some((key.to_owned(), cluster.brokers.topic_value(key, &topic.configs)?));
-    plan::topics::risks(
+    plan::kinds::topics::risks(
         replicas,
         cluster.grants.broker_count,
         &RISK_KEYS.into_iter().filter_map(effective).collect(),

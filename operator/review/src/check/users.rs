@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use plan::Reason;
-use plan::managed::{Grants, Verdict};
-use plan::secret_access::SecretRules;
-use plan::users::{Account, ClusterFacts, Facts, KafkaUser, Plan};
+use plan::kinds::users::{Account, ClusterFacts, Facts, ManagedUser, Plan};
+use plan::objects::verdict::Verdict;
+use plan::rules::grants::Grants;
+use plan::rules::secret_access::SecretRules;
 use security::acl::Acl;
 
 use super::Findings;
@@ -46,7 +47,7 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
 }
 
 /// The operator's verdicts on a new user. Those that are stalled are mistakes.
-pub fn user_stalls(user: &KafkaUser, grants: &Grants, cluster: &ClusterFacts) -> Vec<Verdict> {
+pub fn user_stalls(user: &ManagedUser, grants: &Grants, cluster: &ClusterFacts) -> Vec<Verdict> {
     if let Some(denial) = user.denial(grants) {
         return vec![denial];
     }
@@ -55,7 +56,7 @@ pub fn user_stalls(user: &KafkaUser, grants: &Grants, cluster: &ClusterFacts) ->
     let mut without_credentials = user.clone();
     without_credentials.spec.authentication = None;
 
-    let verdict = |user: &KafkaUser| {
+    let verdict = |user: &ManagedUser| {
         first_plan(user, grants, cluster).map_or_else(|verdict| verdict, |plan| plan.verdict)
     };
     let mut verdicts = Vec::from([user, &without_credentials].map(verdict));
@@ -65,7 +66,7 @@ pub fn user_stalls(user: &KafkaUser, grants: &Grants, cluster: &ClusterFacts) ->
 }
 
 /// The ACLs that the operator keeps for an existing user. Without its cluster, all rules count as granted.
-pub(crate) fn granted_acls(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> BTreeSet<Acl> {
+pub(crate) fn granted_acls(user: &ManagedUser, cluster: Option<&Cluster<'_>>) -> BTreeSet<Acl> {
     let mut owner = user.clone();
     owner.spec.user_name = Some(user.principal_name());
     owner.status.username = Some(user.principal_name());
@@ -91,7 +92,7 @@ pub(crate) fn granted_acls(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> B
     plan.changes.create_acls.into_iter().collect()
 }
 
-fn first_plan(user: &KafkaUser, grants: &Grants, cluster: &ClusterFacts) -> Result<Plan, Verdict> {
+fn first_plan(user: &ManagedUser, grants: &Grants, cluster: &ClusterFacts) -> Result<Plan, Verdict> {
     let own_secrets = if user.is_foreign() { Vec::new() } else { cluster.secret_names.clone() };
     let stores_acls = cluster.has_authorization || grants.external.is_some();
     user.plan(&Facts {
@@ -109,7 +110,7 @@ fn first_plan(user: &KafkaUser, grants: &Grants, cluster: &ClusterFacts) -> Resu
 
 impl Cluster<'_> {
     /// The names of the listeners at which a user can log in with the credentials of its spec.
-    pub(crate) fn listeners_for(&self, user: &KafkaUser) -> Vec<&str> {
+    pub(crate) fn listeners_for(&self, user: &ManagedUser) -> Vec<&str> {
         let has_own_certificate =
             user.spec.authentication_type() == Some(api::UserAuthenticationType::TlsExternal);
         let accepting = self.for_users.listeners.iter().filter(|listener| {

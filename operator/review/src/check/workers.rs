@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use api::kafka_mirror_link::Side;
 use plan::Reason;
-use plan::connect::KafkaConnect;
-use plan::connectors::Workers;
-use plan::links::{CREDENTIALS_LABEL, KafkaMirrorLink};
-use plan::managed::Verdict;
-use plan::secret_access::SecretRules;
-use plan::users::Secret;
+use plan::kinds::connect::ManagedConnect;
+use plan::kinds::connectors::Workers;
+use plan::kinds::links::ManagedLink;
+use plan::objects::labels::CREDENTIALS_LABEL;
+use plan::objects::secret::Secret;
+use plan::objects::verdict::Verdict;
+use plan::rules::secret_access::SecretRules;
 use serde_json::json;
 
 use super::{Findings, granted_acls};
@@ -48,7 +49,7 @@ pub(super) fn labelled_secret() -> Secret {
 }
 
 /// The verdicts of the operator and of the workers on a link with a namespace, apart from those of its clusters.
-pub fn link_stalls(link: &KafkaMirrorLink, rules: &SecretRules) -> Vec<Verdict> {
+pub fn link_stalls(link: &ManagedLink, rules: &SecretRules) -> Vec<Verdict> {
     let mut secrets: BTreeMap<String, Secret> = BTreeMap::new();
     for (_, reference) in Side::BOTH.iter().flat_map(|side| link.spec.side(*side).secret_refs()) {
         let secret = secrets.entry(reference.name.clone()).or_insert_with(labelled_secret);
@@ -82,7 +83,7 @@ pub(super) fn check_connect(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     let Some(connect) = entry.connect() else { return };
 
     let beside = fleet.with_kind(Kind::Connect).filter(|other| other.parent() == entry.parent());
-    let mut earlier: Vec<KafkaConnect> =
+    let mut earlier: Vec<ManagedConnect> =
         beside.filter(|other| other.id < entry.id).filter_map(Entry::connect).collect();
     for other in &mut earlier {
         other.status.group_id = Some(other.group_id());

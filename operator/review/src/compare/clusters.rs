@@ -8,8 +8,9 @@ use api::{
 };
 use controller::config::topic_key;
 use plan::cluster::forecast::{Forecast, Running, forecast, restore_effect, spec_problem};
-use plan::cluster::{FeatureChange, RESTART, RestartReason};
-use plan::managed::Verdict;
+use plan::cluster::{FeatureChange, RestartReason};
+use plan::objects::labels::RESTART;
+use plan::objects::verdict::Verdict;
 
 use super::retention::{self, Effective};
 use super::{Fleets, Lines, Pair, access};

@@ -1,7 +1,7 @@
 //! What a `KafkaExternalCluster` lets the operator do, and the move of its resources to another cluster.
 
 use api::{Deletable, ExternalMode, KafkaExternalClusterSpec};
-use plan::managed::Verdict;
+use plan::objects::verdict::Verdict;
 
 use super::{Fleets, Lines, Pair, clusters};
 use crate::input::{Entry, Kind};

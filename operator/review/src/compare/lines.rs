@@ -1,7 +1,7 @@
 //! The lines of one resource, and the changed fields that no line explains yet.
 
 use controller::config::{broker_key_of_name, group_key, topic_key};
-use plan::managed::Verdict;
+use plan::objects::verdict::Verdict;
 use serde_json::Value;
 
 use super::fields::{self, FieldChange, text};

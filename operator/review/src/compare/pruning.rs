@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 
 use api::Deletable;
-use plan::managed::{Approach, ClusterAvailability, Verdict};
+use plan::objects::verdict::{Approach, Verdict};
+use plan::rules::managed::ClusterAvailability;
 use security::topic_policy::refusal;
 
 use super::{Fleets, Lines, Plan, external, retention};
@@ -114,7 +115,7 @@ pub(super) fn removal(fleets: Fleets<'_>, entry: &Entry) -> Vec<Change> {
     let change = lines.add(reason, "", message);
     match reason {
         Reason::SubjectDeleted => {
-            change.backup = Some(retention::backup(fleets, entry.parent(), Some(plan::schemas::TOPIC)))
+            change.backup = Some(retention::backup(fleets, entry.parent(), Some(plan::kinds::schemas::TOPIC)))
         }
         Reason::NamespaceDeleted | Reason::CrdDeleted => change.backup = Some(Backup::Unknown),
         _ => {}

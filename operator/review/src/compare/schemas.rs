@@ -1,7 +1,7 @@
 //! Whether the registry would accept a schema after the one before it, also if only a reference has changed.
 
 use api::Compatibility;
-use plan::managed::Verdict;
+use plan::objects::verdict::Verdict;
 
 use super::{Fleets, Lines, Pair};
 use crate::Reason;

@@ -1,7 +1,8 @@
 //! What the operator does to a topic that is as its old resource left it.
 
 use api::{Deletable, DriftMode, KafkaTopicStatus};
-use plan::topics::{Change, KafkaTopic, LiveTopic, Risk, Topic, TopicAction, partitions};
+use plan::kinds::topics::{Change, LiveTopic, ManagedTopic, Risk, TopicAction, partitions};
+use plan::objects::topic::Topic;
 
 use super::retention::{self, Effective};
 use super::{Fleets, Lines, Pair, external};
@@ -141,7 +142,7 @@ fn add_growth(from: i32, to: i32, lines: &mut Lines<'_>) {
 }
 
 /// Explains the keys that change in the spec, but not in Kafka.
-fn explain_unapplied(resource: &KafkaTopic, topics: Pair<&Topic>, lines: &mut Lines<'_>) {
+fn explain_unapplied(resource: &ManagedTopic, topics: Pair<&Topic>, lines: &mut Lines<'_>) {
     for key in resource.spec.config.keys().chain(topics.old.configs.keys()) {
         let field = format!("spec.config.{key}");
         if topics.map(|topic| topic.configs.get(key)).differs() || !lines.is_unexplained(&field) {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use api::UserAuthenticationType::{ScramSha256, ScramSha512};
-use plan::users::KafkaUser;
+use plan::kinds::users::ManagedUser;
 use security::acl::{
     Acl, Authorizer, AuthorizerConfig, Decision, Operation, PatternType, Permission, ResourceType, WILDCARD,
 };
@@ -96,7 +96,7 @@ pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Line
 }
 
 /// Explains the password and the quotas that leave the spec, and stay in an external cluster.
-fn add_kept_parts(users: Pair<&KafkaUser>, lines: &mut Lines<'_>) {
+fn add_kept_parts(users: Pair<&ManagedUser>, lines: &mut Lines<'_>) {
     const CAUSE: &str = "its external cluster does not allow the deletion";
 
     let types = users.map(|user| user.spec.authentication_type());
@@ -120,7 +120,7 @@ fn add_kept_parts(users: Pair<&KafkaUser>, lines: &mut Lines<'_>) {
     }
 }
 
-fn add_acl_changes(user: &KafkaUser, acls: &Pair<BTreeSet<Acl>>, lines: &mut Lines<'_>) {
+fn add_acl_changes(user: &ManagedUser, acls: &Pair<BTreeSet<Acl>>, lines: &mut Lines<'_>) {
     let removed = acls.old.difference(&acls.new).map(|acl| match acl.permission {
         Permission::Deny => (Reason::PermissionWidened, "is no longer denied", acl),
         _ if is_still_allowed(user, acl, &acls.new) => (Reason::Changed, "keeps, through another ACL,", acl),
@@ -144,7 +144,7 @@ fn add_acl_changes(user: &KafkaUser, acls: &Pair<BTreeSet<Acl>>, lines: &mut Lin
 }
 
 /// Asks the broker's authorizer whether `remaining` allow all that `removed` did. New denials get their own lines.
-fn is_still_allowed(user: &KafkaUser, removed: &Acl, remaining: &BTreeSet<Acl>) -> bool {
+fn is_still_allowed(user: &ManagedUser, removed: &Acl, remaining: &BTreeSet<Acl>) -> bool {
     let mut authorizer = Authorizer::new(AuthorizerConfig::default());
     for acl in remaining.iter().filter(|acl| acl.permission == Permission::Allow) {
         if acl.host == WILDCARD || acl.host == removed.host {

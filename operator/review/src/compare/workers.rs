@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use api::Listener;
 use api::kafka_mirror_link::{LinkState, OnGap, Side};
 use api::mirror_worker::Endpoint;
-use plan::connect::KafkaConnect;
-use plan::links::{Connection, KafkaMirrorLink, Runtime, WorkerObjects};
+use plan::kinds::connect::ManagedConnect;
+use plan::kinds::links::{Connection, ManagedLink, Runtime, WorkerObjects};
 use serde_json::{Value, json};
 
 use super::retention::{self, Effective};
@@ -64,7 +64,7 @@ pub(super) fn link_update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut
 }
 
 /// Compares the keys of `configs.set` that both sides have. The other side of the rest is the source's value.
-fn add_losses(fleets: Fleets<'_>, links: Pair<&KafkaMirrorLink>, lines: &mut Lines<'_>) {
+fn add_losses(fleets: Fleets<'_>, links: Pair<&ManagedLink>, lines: &mut Lines<'_>) {
     let configs = links.map(|link| texts(&link.spec.settings.configs.set));
     let kafkas = Brokers::default();
     let target = fleets.new.link_cluster(links.new, Side::Target).map(|cluster| cluster.entry.id.clone());
@@ -83,7 +83,7 @@ fn add_losses(fleets: Fleets<'_>, links: Pair<&KafkaMirrorLink>, lines: &mut Lin
     }
 }
 
-fn add_states(links: Pair<&KafkaMirrorLink>, lines: &mut Lines<'_>) {
+fn add_states(links: Pair<&ManagedLink>, lines: &mut Lines<'_>) {
     let settings = links.map(|link| &link.spec.settings);
     add_state(settings.map(|settings| settings.state), "state", "spec.state", lines);
 
@@ -130,8 +130,8 @@ fn add_state(states: Pair<LinkState>, title: &str, field: &str, lines: &mut Line
 }
 
 /// Whether the Deployment gets another pod template; `None` if one side gets no Deployment.
-fn has_other_pods(fleets: Fleets<'_>, links: Pair<&KafkaMirrorLink>) -> Option<bool> {
-    let objects = |fleet: &Fleet<'_>, link: &KafkaMirrorLink, secret| {
+fn has_other_pods(fleets: Fleets<'_>, links: Pair<&ManagedLink>) -> Option<bool> {
+    let objects = |fleet: &Fleet<'_>, link: &ManagedLink, secret| {
         let settings =
             link.workload_settings(|side| Some(fleet.link_cluster(link, side)?.grants.workloads.clone()));
         let live = WorkerObjects { secret, settings, ..WorkerObjects::default() };
@@ -153,7 +153,7 @@ fn has_other_pods(fleets: Fleets<'_>, links: Pair<&KafkaMirrorLink>) -> Option<b
     Some(templates.differs())
 }
 
-fn link_connection(fleet: &Fleet<'_>, link: &KafkaMirrorLink, side: Side) -> Connection {
+fn link_connection(fleet: &Fleet<'_>, link: &ManagedLink, side: Side) -> Connection {
     let access = fleet
         .link_cluster(link, side)
         .and_then(|cluster| link.access(side, &cluster.for_users, &cluster.grants, None).ok());
@@ -216,12 +216,12 @@ pub(super) fn connect_update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &
 }
 
 /// What the workers' client settings follow from, as far as the fleet has it.
-fn connect_connection(fleet: &Fleet<'_>, entry: &Entry, connect: &KafkaConnect) -> Option<Value> {
+fn connect_connection(fleet: &Fleet<'_>, entry: &Entry, connect: &ManagedConnect) -> Option<Value> {
     let cluster = fleet.cluster_for(entry);
     let Some(name) = &connect.spec.user else {
         let listeners =
             Vec::from_iter(cluster?.for_users.listeners.iter().map(|listener| listener.spec.clone()));
-        return plan::workload::peers::anonymous_listener(&listeners).map(client_view);
+        return plan::rules::peers::anonymous_listener(&listeners).map(client_view);
     };
 
     let user = fleet.get(&entry.neighbour(Kind::User, name))?.user()?;

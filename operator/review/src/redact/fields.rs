@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use plan::connectors::Redactor;
+use plan::rules::redact::Redactor;
 use serde_json::{Map, Value};
 
 use super::allowed::{is_annotation_allowed, is_config_allowed, is_variable_allowed, runs_ottla};

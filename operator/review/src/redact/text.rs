@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use plan::connectors::Redactor;
+use plan::rules::redact::Redactor;
 use regex::Regex;
 use serde_json::Value;
 

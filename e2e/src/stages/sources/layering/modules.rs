@@ -18,7 +18,7 @@ pub(super) fn check(sources: &Path) -> Result<()> {
 }
 
 /// The modules that are part of a cycle. Comments may refer to any module.
-fn in_cycles<'a>(root: &str, files: &'a [(PathBuf, String)]) -> Vec<&'a str> {
+pub(super) fn in_cycles<'a>(root: &str, files: &'a [(PathBuf, String)]) -> Vec<&'a str> {
     let top = |path: &'a Path| Path::new(path.iter().next()?).file_stem()?.to_str();
     let modules: BTreeSet<&str> = files.iter().filter_map(|(path, _)| top(path)).collect();
     let mut owners: BTreeMap<&str, &str> = modules.iter().map(|module| (*module, *module)).collect();

@@ -8,7 +8,9 @@ use anyhow::{Context as _, Result, ensure};
 use super::{files_matching, names_after};
 
 /// The modules, from the bottom. Those of one layer may use each other.
-const LAYERS: [&[&str]; 8] = [
+const LAYERS: [&[&str]; 9] = [
+    // `ottla up` and the command line use these two without a `KafkaCluster`.
+    &["balance", "throttle"],
     &["change", "facts", "live", "names", "problem"],
     &["own_pods"],
     &["validate"],

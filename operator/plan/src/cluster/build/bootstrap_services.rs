@@ -11,9 +11,10 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use super::services;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::live::pods;
-use crate::cluster::names::{CLUSTER, CONTROLLER_PORT, Names, REPLICATION_PORT, broker_selector};
+use crate::cluster::names::{CONTROLLER_PORT, Names, REPLICATION_PORT, broker_selector};
 use crate::cluster::{Concern, Facts, Owner, Problem, owner};
-use crate::object::{ObjectExt, Patch, TypedObject, remove_owners_command};
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::{ObjectExt, Patch, TypedObject, remove_owners_command};
 use crate::{Kind, ObjectId, Reason};
 
 /// What the `Active` entries ask for.

@@ -12,8 +12,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelecto
 use crate::cluster::Facts;
 use crate::cluster::live::registry;
 use crate::cluster::names::{Names, SERVES_CLIENTS, broker_selector, cluster_selector, labels};
-use crate::object::{ObjectExt, match_labels, metadata};
-use crate::workload::{Settings, UnreadyEviction, Workload};
+use crate::objects::object::{ObjectExt, match_labels, metadata};
+use crate::rules::workload::{Settings, UnreadyEviction, Workload};
 use crate::{Kind, ObjectId};
 
 /// The PDBs that the cluster should have.

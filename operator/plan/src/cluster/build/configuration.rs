@@ -17,7 +17,7 @@ use crate::cluster::live::configuration::{
 use crate::cluster::live::inherited_config;
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{BrokerConfigs, Facts};
-use crate::topics::policies;
+use crate::rules::policies;
 
 /// Suffixes of the throttle keys, which reassignments manage.
 pub(in crate::cluster) const THROTTLES: [&str; 2] =

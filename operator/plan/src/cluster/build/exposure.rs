@@ -15,7 +15,7 @@ use k8s_openapi::api::core::v1::Service;
 use super::listeners;
 use crate::cluster::live::{self, ownership};
 use crate::cluster::{Concern, Facts, Problem, build};
-use crate::object::{Object, ObjectExt};
+use crate::objects::object::{Object, ObjectExt};
 use crate::{Kind, ObjectId};
 
 pub use placement::nodes_with_addresses;

@@ -14,9 +14,10 @@ use serde_json::json;
 use crate::Kind;
 use crate::cluster::Facts;
 use crate::cluster::change::ObjectChange;
-use crate::cluster::names::{CLUSTER, Names, node_ids};
-use crate::object::{Object, ObjectExt, Patch, StringMap};
-use crate::workload::{Settings, add_missing};
+use crate::cluster::names::{Names, node_ids};
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::{Object, ObjectExt, Patch, StringMap};
+use crate::rules::workload::{Settings, add_missing};
 
 /// On a PVC: the [`Keys`] that came from `storage.metadata`.
 const KEYS: &str = "ottla.dev/extra-metadata";

@@ -22,13 +22,13 @@ use render::ListenerFile;
 
 use super::bootstrap_services;
 use super::exposure::{self, addresses};
-use crate::ca::{Ca, CaRole};
 use crate::cluster::live::listeners::{self, Files, entries, secret_id};
 use crate::cluster::live::secret_backup;
 use crate::cluster::{Concern, Facts, Problem, owned};
-use crate::object::{Object, secret_bytes};
-use crate::pki::{self, CertificateInfo, CertifiedKey, PkiError};
-use crate::security_names::{CA_CERTIFICATE, CA_STORE, CA_STORE_PASSWORD, cert_manager_certificate};
+use crate::objects::ca::{Ca, CaRole};
+use crate::objects::object::{Object, secret_bytes};
+use crate::objects::pki::{self, CertificateInfo, CertifiedKey, PkiError};
+use crate::objects::security_names::{CA_CERTIFICATE, CA_STORE, CA_STORE_PASSWORD, cert_manager_certificate};
 use crate::{Kind, ObjectId, Reason};
 use secrets::{secret, writable};
 

@@ -7,9 +7,9 @@ use render::Placement;
 
 use crate::cluster::Facts;
 use crate::cluster::names::{Names, node_ids};
-use crate::object::StatefulSetExt;
-use crate::pod_spec::policy::{AGENT_LIMITS, Defaults, MAIN_LIMITS, existing_limits};
-use crate::pod_spec::template;
+use crate::objects::object::StatefulSetExt;
+use crate::objects::pod_spec::policy::{AGENT_LIMITS, Defaults, MAIN_LIMITS, existing_limits};
+use crate::objects::pod_spec::template;
 use crate::{Kind, ObjectId};
 
 /// The default wait of the preStop hook. It gets at most a third of the grace period.

@@ -12,10 +12,10 @@ use crate::cluster::live::pods::BrokerRequest;
 use crate::cluster::live::{bucket_owner, restart_request, restore};
 use crate::cluster::names::{BROKER, NODE_SPEC, PLACEMENT, pod_labels};
 use crate::cluster::own_pods::node::{START_SECONDS_MAX, pod_spec};
-use crate::object::string_map;
-use crate::pod_spec::resources;
-use crate::pod_spec::template::checksums;
-use crate::workload::Settings;
+use crate::objects::object::string_map;
+use crate::objects::pod_spec::resources;
+use crate::objects::pod_spec::template::checksums;
+use crate::rules::workload::Settings;
 
 /// The same if it may have to wait for its rack. A shorter limit would put the container into an ever longer backoff.
 const RACK_SECONDS_MAX: i32 = 3600;

@@ -9,9 +9,10 @@ use crate::cluster::live::image::{IMAGE, last_ready_image, pvcs_with_data};
 use crate::cluster::live::pods::{find, is_ready};
 use crate::cluster::live::pvcs::{capacity, is_unused, requested};
 use crate::cluster::live::volume_attributes;
-use crate::cluster::names::{CLUSTER, CLUSTER_ID, FORMED, Names, node_ids, pool_selector};
+use crate::cluster::names::{CLUSTER_ID, FORMED, Names, node_ids, pool_selector};
 use crate::cluster::{Facts, Identity};
-use crate::object::{ObjectExt, Patch, StringMap};
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::{ObjectExt, Patch, StringMap};
 
 /// The patches of the PVCs. Without an identity they are only expanded.
 pub(in crate::cluster) fn changes(facts: &Facts, identity: Option<&Identity>) -> Vec<ObjectChange> {

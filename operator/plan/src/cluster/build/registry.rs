@@ -11,9 +11,10 @@ use crate::cluster::Facts;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::live::listeners::Files;
 use crate::cluster::live::registry::{Security, active_pods, awaited, id};
-use crate::cluster::names::{Names, RESTART};
-use crate::object::{Object, ObjectExt, Patch};
-use crate::workload::UnreadyEviction;
+use crate::cluster::names::Names;
+use crate::objects::labels::RESTART;
+use crate::objects::object::{Object, ObjectExt, Patch};
+use crate::rules::workload::UnreadyEviction;
 use crate::{Kind, ObjectId};
 
 pub(super) fn deployment(facts: &Facts, registry: &SchemaRegistry) -> Deployment {

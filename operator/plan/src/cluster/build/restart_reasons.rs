@@ -14,10 +14,12 @@ use super::exposure::placement;
 use crate::cluster::Facts;
 use crate::cluster::live::configuration::{is_live_in, running_spec};
 use crate::cluster::live::fence::is_fenced;
-use crate::cluster::live::pods::{BrokerRequest, PodState, is_broker_running, is_ready, state};
+use crate::cluster::live::pods::{BrokerRequest, is_broker_running, is_ready};
 use crate::cluster::live::{restore, rollout};
-use crate::cluster::names::{NODE_SPEC, PLACEMENT, RESTART, node_ids};
-use crate::object::ObjectExt;
+use crate::cluster::names::{NODE_SPEC, PLACEMENT, node_ids};
+use crate::objects::labels::RESTART;
+use crate::objects::object::ObjectExt;
+use crate::rules::workload::pod_state::{PodState, pod_state};
 
 /// Why a pod needs a restart, most urgent first.
 ///
@@ -249,7 +251,7 @@ fn config_changes(facts: &Facts, pod: &Pod, running: &NodeSpec, desired: &NodeSp
 }
 
 fn is_failing(pod: &Pod) -> bool {
-    matches!(state(pod), PodState::Failing { .. })
+    matches!(pod_state(pod), PodState::Failing { .. })
 }
 
 pub(super) fn pull_secrets(spec: Option<&PodSpec>) -> &[LocalObjectReference] {

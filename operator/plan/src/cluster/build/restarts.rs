@@ -11,10 +11,11 @@ use k8s_openapi::api::core::v1::{LocalObjectReference, Pod, PodTemplateSpec};
 use super::restart_reasons::{RestartReason, pull_secrets, reasons};
 use crate::cluster::Facts;
 use crate::cluster::live::configuration::running_spec;
-use crate::cluster::live::pods::{PodState, find, is_broker_running, is_ready, state};
+use crate::cluster::live::pods::{find, is_broker_running, is_ready};
 use crate::cluster::live::restore;
 use crate::cluster::names::{BROKER, NODE_SPEC, Names, PLACEMENT, node_ids};
-use crate::object::{Object, ObjectExt, StatefulSetExt, TypedObject};
+use crate::objects::object::{Object, ObjectExt, StatefulSetExt, TypedObject};
+use crate::rules::workload::pod_state::{PodState, pod_state};
 use crate::{Kind, ObjectId};
 
 /// A pod that needs a restart.
@@ -100,7 +101,7 @@ fn pool_restarts(facts: &Facts, pool: &Pool, planned: &[Object]) -> Vec<Restart>
             continue;
         }
 
-        let is_failing = matches!(state(pod), PodState::Failing { .. })
+        let is_failing = matches!(pod_state(pod), PodState::Failing { .. })
             || is_restoring
             || is_stuck_on_template(facts, pod, &reasons)
             || reasons.contains(&RestartReason::Unfence);

@@ -13,9 +13,10 @@ use crate::cluster::change::ObjectChange;
 use crate::cluster::live::ownership::{is_being_deleted, owner_reference};
 use crate::cluster::live::pvcs::{self, Pvc};
 use crate::cluster::live::{adoption, identity};
-use crate::cluster::names::{CLUSTER, CLUSTER_ID};
+use crate::cluster::names::CLUSTER_ID;
 use crate::cluster::validate::conflicts;
-use crate::object::{ObjectExt, Patch, StatefulSetExt, StringMap};
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::{ObjectExt, Patch, StatefulSetExt, StringMap};
 
 /// Annotations that keep GitOps tools from deleting a PVC. Argo CD's label tracking takes an object without an owner for
 /// part of the application that its label `app.kubernetes.io/instance` names. Each value is a comma-separated list.

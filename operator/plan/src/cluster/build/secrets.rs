@@ -13,7 +13,7 @@ use crate::cluster::live::certificates::{
 use crate::cluster::live::identity::{IMAGE_KEY, Identity, stored_image};
 use crate::cluster::live::image;
 use crate::cluster::names::{NEXT_VALID_UNTIL, Names, RENEW_CERTIFICATES, VALID_UNTIL, labels};
-use crate::object::{metadata, secret_data, string_map};
+use crate::objects::object::{metadata, secret_data, string_map};
 
 /// The identity Secret. It also has the cluster's image, because a backup has no status.
 pub(in crate::cluster) fn for_identity(facts: &Facts, identity: &Identity) -> Secret {

@@ -5,7 +5,7 @@
 
 use crate::cluster::names::fallback_account;
 use crate::cluster::{Facts, Owner, owner};
-use crate::object::Object;
+use crate::objects::object::Object;
 use crate::{Kind, ObjectId};
 
 /// Makes the planned objects use the [`fallback_account`] if the cluster's name is taken, or was taken before.

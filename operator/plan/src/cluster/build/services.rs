@@ -7,7 +7,7 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use crate::cluster::names::{
     CONTROLLER_PORT, Names, REPLICATION_PORT, broker_selector, cluster_selector, labels, listeners,
 };
-use crate::object::{StringMap, metadata};
+use crate::objects::object::{StringMap, metadata};
 
 /// The pods' ServiceAccount. It has no permissions, because the pods do not use the Kubernetes API.
 pub(in crate::cluster) fn service_account(cluster: &KafkaCluster) -> ServiceAccount {

@@ -21,11 +21,11 @@ use crate::cluster::names::{
 };
 use crate::cluster::validate::conflicts::Conflicts;
 use crate::cluster::{Facts, owned};
-use crate::object::{
+use crate::objects::object::{
     Object, ObjectExt, StatefulSetExt, TypedObject, match_labels, metadata, string_map, strings,
 };
-use crate::pod_spec::quantities;
-use crate::workload::{Settings, Workload};
+use crate::objects::pod_spec::quantities;
+use crate::rules::workload::{Settings, Workload};
 use crate::{Kind, ObjectId};
 
 /// The StatefulSet of a pool; `None` until all node ports are allocated, and while a conflict prevents its creation.

@@ -12,7 +12,7 @@ use crate::cluster::live::listeners::Files;
 use crate::cluster::live::{certificates, pods};
 use crate::cluster::names::NODE_SPEC;
 use crate::cluster::{Facts, Owner, owner};
-use crate::object::{ObjectExt, Patch};
+use crate::objects::object::{ObjectExt, Patch};
 
 /// The desired state that is never held.
 pub(in crate::cluster) struct Upkeep {

@@ -4,7 +4,7 @@ use k8s_openapi::api::core::v1::Service;
 
 use super::Plan;
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::Object;
+use crate::objects::object::Object;
 use crate::{ObjectId, Reason};
 
 /// Why the planned Service `id` cannot get a node port, if another Service of the cluster holds it. The problem is

@@ -10,7 +10,7 @@ use crate::cluster::live::configuration::running_spec;
 use crate::cluster::live::pods;
 use crate::cluster::names::{Names, RACK, broker_pools, node_ids};
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::{ObjectExt, Patch, PodExt, string_map};
+use crate::objects::object::{ObjectExt, Patch, PodExt, string_map};
 use crate::{Kind, ObjectId, Reason};
 
 /// A scheduled pod that still needs its rack annotation.

@@ -4,7 +4,7 @@ use super::{Plan, add_object};
 use crate::cluster::Facts;
 use crate::cluster::decide::Allowed;
 use crate::cluster::live::registry::{id, ids};
-use crate::object::{Object, ObjectExt};
+use crate::objects::object::{Object, ObjectExt};
 use crate::{Kind, ObjectId};
 
 /// Adds the writes and deletions of the registry's objects.

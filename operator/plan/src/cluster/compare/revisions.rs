@@ -11,8 +11,8 @@ use crate::cluster::build::restart_reasons;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::live::pods;
 use crate::cluster::names::{Names, node_ids};
-use crate::object::{ObjectExt, Patch, StatefulSetExt, string_map};
-use crate::pod_spec::template::SAFE_TO_EVICT;
+use crate::objects::object::{ObjectExt, Patch, StatefulSetExt, string_map};
+use crate::objects::pod_spec::template::SAFE_TO_EVICT;
 use crate::{Kind, ObjectId};
 
 /// The label by which the StatefulSet controller counts updated pods.

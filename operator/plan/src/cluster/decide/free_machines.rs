@@ -17,7 +17,7 @@ use crate::Reason;
 use crate::cluster::live::{identity, lost_volumes, pods};
 use crate::cluster::names::Names;
 use crate::cluster::{Facts, Problem};
-use crate::object::PodExt;
+use crate::objects::object::PodExt;
 
 const HOSTNAME: &str = "kubernetes.io/hostname";
 

@@ -15,7 +15,7 @@ use jiff::{SignedDuration, Timestamp};
 use crate::cluster::live::lost_volumes::{StuckNode, Symptom, stuck_nodes};
 use crate::cluster::validate::validate;
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::ObjectExt;
+use crate::objects::object::ObjectExt;
 use crate::{Kind, ObjectId, Reason};
 
 /// The next step for a lost volume.

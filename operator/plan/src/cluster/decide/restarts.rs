@@ -11,8 +11,8 @@ use crate::cluster::build::Desired;
 use crate::cluster::build::pod_settings::set_id;
 use crate::cluster::names::node_ids;
 use crate::cluster::{Concern, Facts, Problem, Restart};
-use crate::object::{StatefulSetExt, TypedObject};
-use crate::pod_spec::policy::MissingLimit;
+use crate::objects::object::{StatefulSetExt, TypedObject};
+use crate::objects::pod_spec::policy::MissingLimit;
 
 /// The restarts that a plan lists. Running pods whose replacements the namespace would refuse get a problem instead.
 pub(in crate::cluster) fn listed(

@@ -12,11 +12,13 @@ use render::{UNKNOWN_CLUSTER_ID, VolumeContents, VolumeReport};
 
 use super::identity::{self, Identity, nodes};
 use super::image::IMAGE;
-use super::pods::{self, PodState};
+use super::pods;
 use crate::cluster::change::ObjectChange;
-use crate::cluster::names::{CLUSTER, CLUSTER_ID, FORMED, Names, pool_selector};
+use crate::cluster::names::{CLUSTER_ID, FORMED, Names, pool_selector};
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::{ObjectExt, Patch, PodExt, StringMap, string_map, termination_messages};
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::{ObjectExt, Patch, PodExt, StringMap, string_map, termination_messages};
+use crate::rules::workload::pod_state::PodState;
 use crate::{FIELD_MANAGER_FLAG, ObjectId, Reason};
 
 /// On a `KafkaCluster`: the cluster ID of the volumes that it may adopt.
@@ -170,7 +172,7 @@ fn report(pod: &Pod) -> Option<VolumeReport> {
 
 fn waiting(name: &str, pod: Option<&Pod>) -> Problem {
     let message = format!("waiting for pod {name} to inspect its volumes, which may hold a cluster's data");
-    match pod.map(pods::state) {
+    match pod.map(crate::rules::workload::pod_state::pod_state) {
         Some(PodState::Failing { details, .. }) => {
             let problem = Problem::transient(Reason::InspectingVolumes, format!("{message}: {details}"));
             // The scheduler retries by itself.

@@ -6,7 +6,7 @@
 
 use super::pvcs;
 use crate::cluster::Facts;
-use crate::object::ObjectExt;
+use crate::objects::object::ObjectExt;
 
 /// On a PVC: the owner's name, a slash, and the PVC's UID.
 pub(in crate::cluster) const BUCKET_OWNER: &str = "ottla.dev/bucket-owner";

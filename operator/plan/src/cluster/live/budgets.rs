@@ -5,7 +5,7 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 
 use super::{pods, registry};
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::ObjectExt;
+use crate::objects::object::ObjectExt;
 use crate::{ObjectId, Reason};
 
 /// The problem of the first pod that another owner's PDB keeps from being evicted.

@@ -18,8 +18,8 @@ use render::CertificateFiles;
 use super::{pods, stale};
 use crate::cluster::Facts;
 use crate::cluster::names::{NEXT_VALID_UNTIL, Names, RENEW_CERTIFICATES, VALID_UNTIL};
-use crate::object::{ObjectExt, secret_bytes};
-use crate::pki::CertificateInfo;
+use crate::objects::object::{ObjectExt, secret_bytes};
+use crate::objects::pki::CertificateInfo;
 use crate::{Kind, ObjectId};
 
 /// A newly issued certificate. All texts are PEM.

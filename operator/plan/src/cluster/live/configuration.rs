@@ -10,7 +10,7 @@ use render::NodeSpec;
 use super::{image, pods};
 use crate::cluster::Facts;
 use crate::cluster::names::{NODE_SPEC, Names, brokers};
-use crate::object::ObjectExt;
+use crate::objects::object::ObjectExt;
 
 /// Keys that brokers accept dynamically, but apply only at startup (docs/reference/configuration.md).
 pub(in crate::cluster) const LATE_KEYS: [&str; 21] = [

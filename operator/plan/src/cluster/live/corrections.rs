@@ -12,9 +12,10 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use super::pvcs::{self, Pvc, capacity, is_unused, requested};
 use super::volume_attributes::has_other_class;
 use super::{approval, pods};
-use crate::cluster::names::{CLUSTER, Names, node_ids};
+use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{Concern, Facts, Problem, is_reassigning};
-use crate::object::{ObjectExt, StatefulSetExt};
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::{ObjectExt, StatefulSetExt};
 use crate::{Kind, ObjectId, Reason};
 
 /// An object to delete, so that it is created again from the current spec. It must still be as it was observed.

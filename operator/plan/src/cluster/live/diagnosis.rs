@@ -9,7 +9,8 @@ use super::pvcs::{capacity, is_unused, requested};
 use super::{budgets, corrections, failed_volumes, health, lost_volumes, pods, volume_attributes};
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::{ObjectExt, PodExt};
+use crate::objects::event::ObjectEvent;
+use crate::objects::object::{ObjectExt, PodExt};
 use crate::{Kind, ObjectId, Reason};
 
 /// How many objects' events one reconciliation reads. More failing objects usually have the same cause.
@@ -28,17 +29,6 @@ const PASSING_REFUSALS: [&str; 3] =
     ["status unknown for quota", "error looking up service account", "being terminated"];
 const POD_RUNBOOK: &str = "see docs/runbooks/pod-not-starting.md";
 pub(super) const VOLUME_RUNBOOK: &str = "see docs/runbooks/volume-problems.md";
-
-/// A Kubernetes event about one of the [`event_subjects`].
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ObjectEvent {
-    /// The object that it is about.
-    pub subject: ObjectId,
-    /// Its reason, such as `FailedCreate`.
-    pub reason: String,
-    /// Its message.
-    pub note: String,
-}
 
 /// A node of the spec, with its pod if that exists.
 struct Node<'a> {

@@ -10,7 +10,7 @@ use super::pods;
 use crate::Reason;
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::{ObjectExt, PodExt};
+use crate::objects::object::{ObjectExt, PodExt};
 
 /// How long a failure is listed after the container has restarted, so that an alert sees it.
 const LISTED_FOR: SignedDuration = SignedDuration::from_mins(15);

@@ -10,7 +10,7 @@ use super::pods;
 use crate::Reason;
 use crate::cluster::names::{Names, PLACEMENT, broker_pools, node_ids};
 use crate::cluster::{Facts, Problem};
-use crate::object::{ObjectExt, PodExt};
+use crate::objects::object::{ObjectExt, PodExt};
 
 /// An agent that does not support fencing would have started its broker within this time.
 const HELD_MIN: SignedDuration = SignedDuration::from_secs(5);

@@ -23,11 +23,12 @@ use render::Address;
 use super::configuration::running_spec;
 use super::{pods, restore};
 use crate::cluster::Facts;
-use crate::cluster::names::{CLUSTER, CONTROLLER_PORT, Names, REPLICATION_PORT, node_ids};
-use crate::object::{ObjectExt, PodExt, TypedObject};
+use crate::cluster::names::{CONTROLLER_PORT, Names, REPLICATION_PORT, node_ids};
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::{ObjectExt, PodExt, TypedObject};
 use crate::{Health, Kind, ObjectId, Reason, conditions};
 
-pub use availability::Outage;
+use crate::objects::outage::Outage;
 pub(in crate::cluster) use bucket::bucket_condition;
 pub use bucket::{ProbedBucket, REMOTE_STORAGE_READY};
 pub use own_problems::ProbedProblem;

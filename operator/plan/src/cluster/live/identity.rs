@@ -13,7 +13,7 @@ use super::ownership::is_being_deleted;
 use super::{adoption, pods, pvcs, stale};
 use crate::cluster::names::{CLUSTER_ID, FORMED, Names, controller_pools, node_ids};
 use crate::cluster::{Facts, Owner, Problem, owner, problem};
-use crate::object::{ObjectExt, StatefulSetExt, TypedObject, secret_bytes};
+use crate::objects::object::{ObjectExt, StatefulSetExt, TypedObject, secret_bytes};
 use crate::{Kind, ObjectId, Reason};
 
 /// The key of the identity Secret with the image that all nodes were last ready with.

@@ -7,7 +7,7 @@ use super::pvcs::{self, Pvc};
 use super::{adoption, identity, stale};
 use crate::cluster::Facts;
 use crate::cluster::names::{CLUSTER_ID, FORMED};
-use crate::object::{ObjectExt, StatefulSetExt};
+use crate::objects::object::{ObjectExt, StatefulSetExt};
 
 /// On a PVC: the image that all nodes were last ready with.
 pub(in crate::cluster) const IMAGE: &str = "ottla.dev/image";

@@ -10,11 +10,11 @@ use render::NodeSpec;
 use super::configuration::{MIN_ISR, running_spec};
 use super::{pods, restore};
 use crate::cluster::Facts;
-use crate::recovery::overriding_key;
+use crate::rules::recovery::overriding_key;
 
 /// The keys whose values follow from other fields of the spec.
 const DERIVED_KEYS: [&str; 4] =
-    [LogLevel::KEY, api::RemoteStorage::RETENTION_HOLD_KEY, MIN_ISR, crate::topics::policies::CONFIG_KEY];
+    [LogLevel::KEY, api::RemoteStorage::RETENTION_HOLD_KEY, MIN_ISR, crate::rules::policies::CONFIG_KEY];
 
 /// For `status.restore.inheritedConfig`; `None` until a broker has reported its defaults after the restore.
 pub(in crate::cluster) fn keys(facts: &Facts) -> Option<Vec<String>> {

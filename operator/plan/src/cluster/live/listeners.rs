@@ -9,8 +9,8 @@ use serde_json::json;
 
 use crate::cluster::Facts;
 use crate::cluster::names::RENEW_CERTIFICATES;
-use crate::object::ObjectExt;
-use crate::security_names::listener_files;
+use crate::objects::object::ObjectExt;
+use crate::objects::security_names::listener_files;
 use crate::{Kind, ObjectId};
 
 /// The API versions of TLSRoutes and of TCPRoutes. The first one that the API server serves is used.

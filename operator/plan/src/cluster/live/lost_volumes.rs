@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim, Pod};
 use super::{identity, pods};
 use crate::cluster::names::{FORMED, Names};
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::{ObjectExt, PodExt};
+use crate::objects::object::{ObjectExt, PodExt};
 use crate::{ObjectId, Reason};
 
 /// How the labels end that name one machine: Kubernetes' own, and those of drivers such as TopoLVM and OpenEBS.

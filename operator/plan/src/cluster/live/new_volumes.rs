@@ -14,7 +14,7 @@ use crate::Reason;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::names::{FORMED, Names};
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::{ObjectExt, Patch};
+use crate::objects::object::{ObjectExt, Patch};
 
 /// A new PVC that is too small for its share of a broker's replicas.
 struct SmallVolume {

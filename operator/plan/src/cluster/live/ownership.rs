@@ -6,9 +6,9 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 
 use super::listeners::ROUTE_VERSIONS;
-use crate::cluster::names::CLUSTER;
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::{Object, ObjectExt, TypedObject, controller_reference};
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::{Object, ObjectExt, TypedObject, controller_reference};
 use crate::{Kind, ObjectId, Reason};
 
 /// The owner of an object.

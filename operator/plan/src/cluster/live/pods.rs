@@ -1,4 +1,4 @@
-//! The state of a pod, with the messages from the scheduler, the kubelet, the agent or the broker.
+//! The pods of a cluster's nodes: their addresses, whether they are ready, and what was requested for them.
 
 use std::collections::BTreeMap;
 
@@ -12,8 +12,8 @@ use super::health;
 use super::ownership::belongs_to_stateful_set;
 use crate::cluster::Facts;
 use crate::cluster::names::{BROKER, CONTROLLER_PORT, Names, REPLICATION_PORT, broker_pools, node_ids};
-use crate::object::{ObjectExt, PodExt, TypedObject, termination_messages};
-use crate::workload::lost_node;
+use crate::objects::object::{ObjectExt, PodExt, TypedObject};
+use crate::rules::workload::lost_node;
 use crate::{Kind, ObjectId};
 
 /// A broker that the operator can connect to.
@@ -84,54 +84,6 @@ fn address(pod: &Pod, port: u16) -> Option<Address> {
     pod.pod_ip().map(|ip| Address::new(ip, port))
 }
 
-/// The state of a pod.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum PodState {
-    /// It is ready.
-    Ready,
-    /// It is starting; with details.
-    Starting(String),
-    /// It is terminating.
-    Stopping,
-    /// It is not becoming ready.
-    Failing {
-        /// What keeps it from running.
-        reason: PodFailure,
-        /// The error message from the scheduler, the kubelet or the container.
-        details: String,
-    },
-}
-
-/// The reason that the scheduler or the kubelet reports for a pod that cannot run.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum PodFailure {
-    /// No Kubernetes node fits the pod. The scheduler keeps retrying.
-    Unschedulable,
-    /// Any other reason. The set is open, because third-party schedulers have their own.
-    Other(String),
-}
-
-impl PodFailure {
-    /// The reason as Kubernetes spells it.
-    pub(crate) fn as_str(&self) -> &str {
-        match self {
-            PodFailure::Unschedulable => "Unschedulable",
-            PodFailure::Other(reason) => reason,
-        }
-    }
-}
-
-/// Container waiting reasons that indicate a permanent or repeated failure.
-const FAILURES: [&str; 7] = [
-    "ImagePullBackOff",
-    "InvalidImageName",
-    "ErrImageNeverPull",
-    "CreateContainerConfigError",
-    "CreateContainerError",
-    "RunContainerError",
-    "CrashLoopBackOff",
-];
-
 /// The status message for a pod that is stuck terminating, if it is.
 pub(in crate::cluster) fn stuck_terminating(facts: &Facts, name: &str) -> Option<String> {
     let message = lost_node::stuck_terminating(find(facts, name)?, facts.now.parse().ok()?)?;
@@ -170,52 +122,6 @@ pub(super) fn desired_pods(facts: &Facts) -> impl Iterator<Item = Option<&Pod>> 
         let ids = node_ids(pool).filter(|id| !facts.leaving.contains(id));
         ids.map(move |id| find(facts, &Names(&facts.cluster).pod(pool, id)))
     })
-}
-
-pub(crate) fn state(pod: &Pod) -> PodState {
-    if pod.is_terminating() {
-        return PodState::Stopping;
-    }
-    if pod.condition("Ready", "True").is_some() {
-        return PodState::Ready;
-    }
-    if lost_node::has_unready_node(pod) {
-        let node = pod.node_name().unwrap_or_default();
-        return PodState::Starting(format!("its Kubernetes node {node} is not ready"));
-    }
-
-    if let Some(scheduled) = pod.condition("PodScheduled", "False") {
-        let reason = match scheduled.reason.as_deref().unwrap_or_default() {
-            "Unschedulable" => PodFailure::Unschedulable,
-            other => PodFailure::Other(other.to_owned()),
-        };
-        return PodState::Failing { reason, details: scheduled.message.clone().unwrap_or_default() };
-    }
-
-    for container in pod.init_container_statuses().iter().chain(pod.container_statuses()) {
-        let Some(state) = &container.state else { continue };
-        let waiting = state.waiting.as_ref().and_then(|waiting| waiting.reason.as_deref());
-        if let Some(reason) = waiting.filter(|reason| FAILURES.contains(reason)) {
-            return PodState::Failing {
-                reason: PodFailure::Other(reason.to_owned()),
-                details: failure_message(container),
-            };
-        }
-        if state.terminated.as_ref().is_some_and(|terminated| terminated.exit_code != 0) {
-            return PodState::Starting(failure_message(container));
-        }
-    }
-
-    PodState::Starting("waiting for its containers to become ready".to_owned())
-}
-
-/// Why a container is not running: its termination message, or else the kubelet's message.
-fn failure_message(container: &ContainerStatus) -> String {
-    let reported = termination_messages(container).map(str::trim).find(|details| !details.is_empty());
-    let details = reported.or_else(|| container.state.as_ref()?.waiting.as_ref()?.message.as_deref());
-    // The last line has the cause.
-    let line = details.and_then(|details| details.lines().last());
-    format!("{}: {}", container.name, line.unwrap_or("no error message was reported"))
 }
 
 /// The value of the annotation [`BROKER`]: what the operator requested for a pod, before admission webhooks changed it.

@@ -18,7 +18,7 @@ use super::health::{DRILL, Topology, backup_status, makes_backups};
 use super::{approval, pods, remote, restore};
 use crate::cluster::names::{BACKUP, Names, broker_pools};
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::StatefulSetExt;
+use crate::objects::object::StatefulSetExt;
 use crate::{Kind, ObjectId, Reason};
 
 /// Longer than a point waits for an open transaction and for an unavailable partition.

@@ -11,7 +11,7 @@ use crate::cluster::Facts;
 use crate::cluster::names::{
     CLUSTER_ID, DRAINED, FORMED, NODE_SPEC, Names, POOL, controller_pools, node_ids,
 };
-use crate::object::{ObjectExt, StatefulSetExt, requested_storage};
+use crate::objects::object::{ObjectExt, StatefulSetExt, requested_storage};
 use crate::{Kind, ObjectId};
 
 impl Facts {

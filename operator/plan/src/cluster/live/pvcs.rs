@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
 use crate::cluster::Facts;
 use crate::cluster::names::{FORMED, Names};
-use crate::object::{ObjectExt, requested_storage};
+use crate::objects::object::{ObjectExt, requested_storage};
 use crate::{Kind, ObjectId};
 
 /// A live PVC that has the name of a volume of this cluster and does not belong to another cluster.

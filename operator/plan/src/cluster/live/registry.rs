@@ -9,13 +9,13 @@ use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec};
 use render::{CertificateFiles, ListenerFile, NodeSpec, REGISTRY_LISTENER};
 use serde::{Deserialize, Serialize};
 
-use super::certificates;
 use super::listeners::Files;
-use super::pods::{self, PodFailure, PodState};
+use super::{certificates, pods};
 use crate::cluster::names::{NODE_SPEC, Names};
 use crate::cluster::{Facts, Problem};
-use crate::object::{ObjectExt, StringMap, string_map};
-use crate::pod_spec::deployment::{is_active_pod_of, pod_template, refusal, was_oom_killed};
+use crate::objects::object::{ObjectExt, StringMap, string_map};
+use crate::objects::pod_spec::deployment::{is_active_pod_of, pod_template, refusal, was_oom_killed};
+use crate::rules::workload::pod_state::{PodFailure, PodState};
 use crate::{Kind, ObjectId, Reason};
 
 /// On the registry's pods: the name of their cluster.
@@ -162,7 +162,9 @@ pub(in crate::cluster) fn current_pods(facts: &Facts) -> impl Iterator<Item = &P
 /// Why a pod does not start, if one does not.
 pub(in crate::cluster) fn failure(facts: &Facts) -> Option<Problem> {
     let failing = current_pods(facts).find_map(|pod| {
-        let PodState::Failing { reason, details } = pods::state(pod) else { return None };
+        let PodState::Failing { reason, details } = crate::rules::workload::pod_state::pod_state(pod) else {
+            return None;
+        };
         let cause = if was_oom_killed(pod, CONTAINER) {
             "(OOMKilled): raise the memory in spec.schemaRegistry.resources".to_owned()
         } else {

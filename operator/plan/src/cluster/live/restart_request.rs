@@ -5,8 +5,9 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 
 use super::pods::{self, BrokerRequest};
 use crate::cluster::Facts;
-use crate::cluster::names::{Names, RESTART};
-use crate::object::{ObjectExt, StatefulSetExt};
+use crate::cluster::names::Names;
+use crate::objects::labels::RESTART;
+use crate::objects::object::{ObjectExt, StatefulSetExt};
 use crate::{Kind, ObjectId};
 
 /// The value of the annotation that requests nothing, and ends a restart that has begun.

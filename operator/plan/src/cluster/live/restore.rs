@@ -8,7 +8,7 @@ use super::pods;
 use crate::Reason;
 use crate::cluster::Facts;
 use crate::cluster::names::NODE_SPEC;
-use crate::object::{ObjectExt, StatefulSetExt};
+use crate::objects::object::{ObjectExt, StatefulSetExt};
 
 /// The phase until a broker reports one.
 pub(in crate::cluster) const PENDING: &str = "Pending";

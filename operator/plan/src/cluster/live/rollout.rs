@@ -5,7 +5,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 
 use crate::cluster::Facts;
 use crate::cluster::names::Names;
-use crate::object::{ObjectExt, StatefulSetExt};
+use crate::objects::object::{ObjectExt, StatefulSetExt};
 use crate::{Kind, ObjectId};
 
 const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";

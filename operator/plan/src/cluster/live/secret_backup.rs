@@ -20,8 +20,8 @@ use super::health::{Finding, makes_backups};
 use super::listeners::{entries, secret_id};
 use super::{remote, restore};
 use crate::cluster::{Facts, Problem};
-use crate::object::TypedObject;
-use crate::secret_backup::{Cipher, SecretBackup, SecretBackupError};
+use crate::objects::object::TypedObject;
+use crate::objects::secret_backup::{Cipher, SecretBackup, SecretBackupError};
 use crate::{ObjectId, Reason};
 
 /// The condition that says whether the bucket has the current secrets.

@@ -12,7 +12,7 @@ use super::listeners::Files;
 use super::pods;
 use crate::Reason;
 use crate::cluster::Facts;
-use crate::service_accounts::wildcard_warning;
+use crate::objects::service_accounts::wildcard_warning;
 
 /// The condition that says whether the brokers' Secret has the API server's present keys.
 pub const SIGNING_KEYS_CURRENT: &str = "SigningKeysCurrent";
@@ -22,7 +22,7 @@ const RESTRICTED: &str = "ServiceAccountsRestricted";
 /// What was observed for the listeners for ServiceAccounts.
 #[derive(Clone, Debug, Default)]
 pub struct ServiceAccountFacts {
-    /// The newest [key file](crate::service_accounts::key_file), or why there is none; `None` if no listener uses it.
+    /// The newest [key file](crate::objects::service_accounts::key_file), or why there is none; `None` if no listener uses it.
     pub key_file: Option<Result<String, String>>,
     /// The ACLs that allow something to every user; `None` if no broker has listed them.
     pub wildcard_acls: Option<BTreeSet<Acl>>,

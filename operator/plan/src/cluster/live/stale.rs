@@ -10,7 +10,7 @@ use render::{Placement, UNKNOWN_CLUSTER_ID};
 use super::{identity, pods, pvcs};
 use crate::cluster::Facts;
 use crate::cluster::names::PLACEMENT;
-use crate::object::{ObjectExt, StatefulSetExt};
+use crate::objects::object::{ObjectExt, StatefulSetExt};
 use crate::{Kind, ObjectId};
 
 /// The stale objects to delete next.

@@ -11,7 +11,7 @@ use api::{ClusterState, Condition, TopicPoliciesStatus};
 use super::{image, pods, restore};
 use crate::Reason;
 use crate::cluster::{Concern, Facts, Problem};
-use crate::topics::policies::{self, CONFIG_KEY, ClusterPolicies, Policies};
+use crate::rules::policies::{self, CONFIG_KEY, ClusterPolicies, Policies};
 
 const READY: &str = "TopicPoliciesReady";
 const COMPLIANT: &str = "TopicsCompliant";
@@ -105,7 +105,7 @@ pub(in crate::cluster) fn condition(facts: &Facts) -> Option<Condition> {
     };
 
     let previous = &facts.status.conditions;
-    Some(crate::conditions::condition(
+    Some(crate::objects::conditions::condition(
         previous,
         READY,
         is_enforced,
@@ -126,7 +126,7 @@ fn restored_condition(facts: &Facts) -> Option<Condition> {
          or remove them with: ottla configs delete broker default {CONFIG_KEY}"
     );
     let reason = Reason::PoliciesNotInSpec.as_str();
-    Some(crate::conditions::condition(
+    Some(crate::objects::conditions::condition(
         &facts.status.conditions,
         READY,
         false,
@@ -149,7 +149,7 @@ pub(in crate::cluster) fn compliance(facts: &Facts, violations: &[String]) -> Co
     };
 
     let previous = &facts.status.conditions;
-    crate::conditions::condition(
+    crate::objects::conditions::condition(
         previous,
         COMPLIANT,
         count == 0,

@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 
 use super::diagnosis::VOLUME_RUNBOOK;
 use crate::cluster::{Concern, ObjectChange, Problem};
-use crate::object::{Object, Patch, TypedObject};
+use crate::objects::object::{Object, Patch, TypedObject};
 use crate::{ObjectId, Reason};
 
 /// The class that a PVC or a claim template requests.

@@ -15,12 +15,12 @@ use crate::cluster::names::{
     AGENT_PORT, BROKER, CONTROLLER_PORT, HTTP_PORT, NODE_SPEC, Names, PLACEMENT, RACK, REPLICATION_PORT,
     pool_selector,
 };
-use crate::object::{match_labels, strings};
-use crate::pod_spec::{
+use crate::objects::object::{match_labels, strings};
+use crate::objects::pod_spec::{
     container, container_port, http_probe, mount, pod_security, pull_secrets, quantities, resources,
     secret_source, spread, volume,
 };
-use crate::security_names::{listener_files, refused_certificates};
+use crate::objects::security_names::{listener_files, refused_certificates};
 
 /// How long the agent may take to prepare the broker.
 pub(in crate::cluster) const START_SECONDS_MAX: i32 = 120;

@@ -12,12 +12,12 @@ use crate::cluster::Facts;
 use crate::cluster::live::listeners::Files;
 use crate::cluster::live::registry::{CONTAINER, Identity, selector};
 use crate::cluster::names::Names;
-use crate::object::{match_labels, strings};
-use crate::pod_spec::{
+use crate::objects::object::{match_labels, strings};
+use crate::objects::pod_spec::{
     container, container_port, http_probe, mount, pod_security, pull_secrets, resources, secret_source,
     spread, volume,
 };
-use crate::security_names::listener_files;
+use crate::objects::security_names::listener_files;
 
 /// The program, and the pods' `app.kubernetes.io/name`.
 pub(in crate::cluster) const PROGRAM: &str = "ottla-registry";

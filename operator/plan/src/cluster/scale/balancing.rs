@@ -7,7 +7,9 @@ use model::{Instant, NodeId, VolumeSpace};
 
 use super::{desired_brokers, gains_brokers, loses_brokers, running_brokers};
 use crate::Reason;
-use crate::balance::{Activity, Balancer, Moves, Observed, Partitions, Policy, TooFewBrokers, Trigger};
+use crate::cluster::balance::{
+    Activity, Balancer, Moves, Observed, Partitions, Policy, TooFewBrokers, Trigger,
+};
 use crate::cluster::build::configuration::THROTTLES;
 use crate::cluster::names::brokers;
 use crate::cluster::{Facts, Problem, Restart};

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::{NodeId, TopicPartition};
 
 use crate::Reason;
-use crate::balance::{Destinations, Moves};
 use crate::cluster::Problem;
+use crate::cluster::balance::{Destinations, Moves};
 
 /// A batch is as large as a broker copies in this time.
 const BATCH_SECONDS: u64 = 60;

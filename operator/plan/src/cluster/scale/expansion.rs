@@ -9,13 +9,13 @@ use api::Pool;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use model::{NodeId, TopicPartition, VolumeSpace};
 
-use crate::balance::{Destinations, Moves, Observed};
+use crate::cluster::balance::{Destinations, Moves, Observed};
 use crate::cluster::change::ObjectChange;
 use crate::cluster::live::growth::{is_current, is_nearly_full, next_size};
 use crate::cluster::live::pvcs::{capacity, requested};
 use crate::cluster::names::{Names, brokers};
 use crate::cluster::{Facts, Problem};
-use crate::object::Patch;
+use crate::objects::object::Patch;
 use crate::{ObjectId, Reason};
 
 /// The volumes lack the space for a plan.

@@ -10,7 +10,7 @@ use crate::cluster::decide::features;
 use crate::cluster::live::approval::{hash, is_under_way};
 use crate::cluster::live::point_requests::{WAIT_MAX, needs_last_point};
 use crate::cluster::{Facts, RestartReason};
-use crate::object::Patch;
+use crate::objects::object::Patch;
 
 /// The plan for `status.plan`; `None` if there is nothing to do.
 pub(in crate::cluster) fn plan_status(facts: &Facts, plan: &Plan, progress: &Progress) -> Option<PlanStatus> {

@@ -7,11 +7,12 @@ use serde_json::json;
 
 use super::{Progress, plan};
 use crate::Reason;
-use crate::balance::{Balancer, Observed};
+use crate::cluster::balance::{Balancer, Observed};
 use crate::cluster::build::exposure::services;
 use crate::cluster::compare::Plan;
 use crate::cluster::names::PREVIEW;
-use crate::cluster::{Facts, lost_rack, moves, owned, rebalances, scale, shortage, summarize_partitions};
+use crate::cluster::{Facts, lost_rack, moves, owned, rebalances, scale, shortage};
+use crate::objects::partitions::summarize_partitions;
 
 /// The value of the [`PREVIEW`] annotation that requests a preview of a spec, and the checksum that identifies the
 /// response.

@@ -11,11 +11,12 @@ use crate::cluster::live::registry::{
 };
 use crate::cluster::names::Names;
 use crate::cluster::{Facts, Problem};
-use crate::object::ObjectExt;
-use crate::pod_spec::deployment::pod_template;
-use crate::users::UserRegistry;
-use crate::workload::lost_node;
-use crate::{Kind, Reason, pki};
+use crate::kinds::users::UserRegistry;
+use crate::objects::object::ObjectExt;
+use crate::objects::pki;
+use crate::objects::pod_spec::deployment::pod_template;
+use crate::rules::workload::lost_node;
+use crate::{Kind, Reason};
 
 /// The type of the registry's condition.
 const CONDITION: &str = "SchemaRegistryReady";

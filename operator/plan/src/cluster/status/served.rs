@@ -11,10 +11,10 @@ use crate::cluster::build::listeners;
 use crate::cluster::live::{bucket_wait, pods, remote, restore, secret_backup, topic_policies};
 use crate::cluster::names::{NODE_SPEC, Names, PLACEMENT, broker_pools, node_ids};
 use crate::cluster::{Facts, clients_ca};
-use crate::managed::Grants;
-use crate::object::{ObjectExt, StatefulSetExt};
-use crate::recovery::{ALLOW_WORKERS, Recovery};
-use crate::users::ClusterFacts;
+use crate::kinds::users::ClusterFacts;
+use crate::objects::object::{ObjectExt, StatefulSetExt};
+use crate::rules::grants::Grants;
+use crate::rules::recovery::{ALLOW_WORKERS, Recovery};
 use crate::{Kind, ObjectId};
 
 /// What a broker has started with, or will start with.
@@ -143,7 +143,8 @@ pub fn grants(facts: &Facts) -> Grants {
     let mut grants = Grants::from(&facts.cluster.spec);
     grants.workloads = facts.workload_settings();
     grants.policies = topic_policies::for_resources(facts);
-    grants.tiering = crate::topics::Tiering::from_spec(&facts.cluster.spec, remote::feature_level(facts));
+    grants.tiering =
+        crate::rules::tiering::Tiering::from_spec(&facts.cluster.spec, remote::feature_level(facts));
 
     let restore = restore::status(facts);
     let allows_workers = facts.cluster.metadata.annotations.get(ALLOW_WORKERS).is_some_and(|it| it == "true");

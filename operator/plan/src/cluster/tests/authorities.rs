@@ -4,7 +4,7 @@ use p12_keystore::{KeyStore, Pkcs12ImportPolicy};
 
 use super::security::{MUTUAL, SCRAM, cluster};
 use super::*;
-use crate::pki::{self, CertificateInfo};
+use crate::objects::pki::{self, CertificateInfo};
 
 const DAY: i64 = 24 * 60;
 

@@ -128,7 +128,12 @@ fn a_drill_is_healthy_and_starts_workers_only_on_request() {
         grants(&world.facts).recovery.check_workers("a", "b").unwrap_err().reason,
         Reason::RestoreDrill
     );
-    world.facts.cluster.metadata.annotations.insert(crate::recovery::ALLOW_WORKERS.into(), "true".into());
+    world
+        .facts
+        .cluster
+        .metadata
+        .annotations
+        .insert(crate::rules::recovery::ALLOW_WORKERS.into(), "true".into());
     assert_eq!(grants(&world.facts).recovery.check_workers("a", "b"), Ok(()));
 }
 

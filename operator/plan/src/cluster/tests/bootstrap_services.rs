@@ -2,6 +2,7 @@
 
 use super::security::{SCRAM, cluster};
 use super::*;
+use crate::objects::labels::CLUSTER;
 
 const ACTIVE: &str = "{name: old, state: Active}";
 

@@ -3,6 +3,7 @@
 use api::{Pool, Role};
 
 use super::*;
+use crate::objects::labels::CLUSTER;
 
 /// A cluster with these numbers of combined, controller-only and broker-only nodes.
 fn mixed(counts: [u32; 3]) -> KafkaCluster {

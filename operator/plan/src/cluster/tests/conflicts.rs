@@ -3,7 +3,8 @@
 use api::{ClusterState, DeletionPolicy, Pool, Role};
 
 use super::*;
-use crate::object::{ObjectExt, StatefulSetExt};
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::{ObjectExt, StatefulSetExt};
 
 const FIRST_ID: &str = "AAAAAAAAAAAAAAAAAAAAAA";
 

@@ -2,6 +2,7 @@
 
 use super::rolls::three_nodes;
 use super::*;
+use crate::objects::event::ObjectEvent;
 
 const PVC: &str = "data-demo-nodes-0";
 const QUOTA: &str = "pods \"demo-nodes-2\" is forbidden: exceeded quota: q";

@@ -4,7 +4,7 @@ use model::{NodeId, PartitionIndex, TopicPartition, VolumeSpace};
 
 use super::*;
 use crate::Patch;
-use crate::balance::{Balancer, Moves, Observed, PlacedPartition};
+use crate::cluster::balance::{Balancer, Moves, Observed, PlacedPartition};
 
 const GIB: u64 = 1 << 30;
 const DIRS: [&str; 2] = ["/var/lib/ottla/data", "/var/lib/ottla-1/data"];

@@ -1,6 +1,7 @@
 //! Annotations that a GitOps tool removes, and specs that only the operator can reject.
 
 use super::*;
+use crate::objects::labels::RESTART;
 
 fn running(mode: api::ChangesMode) -> World {
     let mut cluster = demo();

@@ -2,7 +2,7 @@
 
 use super::security::{MUTUAL, SCRAM, cluster};
 use super::*;
-use crate::pki::{self, CertifiedKey, strimzi};
+use crate::objects::pki::{self, CertifiedKey, strimzi};
 
 const DAY: i64 = 24 * 60;
 

@@ -6,7 +6,7 @@ use render::TokenKey;
 
 use super::security::{SCRAM, cluster};
 use super::*;
-use crate::kerberos::test_keytab;
+use crate::objects::kerberos::test_keytab;
 
 const KERBEROS: &str = "authentication: {type: kerberos, realm: CORP, keytab: {secretName: keys}}";
 const TOKENS: &str = "delegationTokens: {}";

@@ -6,7 +6,8 @@ mod subjects;
 use k8s_openapi::api::core::v1::NodeAddress;
 
 use super::*;
-use crate::pki::CertificateInfo;
+use crate::objects::labels::RESTART;
+use crate::objects::pki::CertificateInfo;
 
 const NAMES: &str =
     "tls: true, advertised: {host: 'k{nodeId}.example.com'}, bootstrap: {host: k.example.com}";

@@ -2,6 +2,7 @@
 
 use super::rolls::three_nodes;
 use super::*;
+use crate::objects::labels::RESTART;
 
 const PVC: &str = "data-demo-nodes-0";
 const QUOTA: &str = "{hard: {limits.cpu: 8, limits.memory: 8Gi}}";
@@ -74,7 +75,7 @@ fn a_template_is_merged_rolled_out_and_rolled_back() {
     assert_eq!(spec["affinity"], json!({}));
     assert_eq!(spec["securityContext"]["fsGroup"], 2000);
     assert_eq!(after["metadata"]["labels"]["team"], "data");
-    assert_eq!(annotation(&after, crate::pod_spec::template::SAFE_TO_EVICT), Some("run,tmp"));
+    assert_eq!(annotation(&after, crate::objects::pod_spec::template::SAFE_TO_EVICT), Some("run,tmp"));
 
     world.start_node("demo", 1);
     let plan = set_template(&mut world, "null");

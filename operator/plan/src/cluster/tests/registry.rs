@@ -2,7 +2,8 @@
 
 use super::security::{SCRAM, cluster};
 use super::*;
-use crate::pki::CertificateInfo;
+use crate::objects::labels::{CLUSTER, RESTART};
+use crate::objects::pki::CertificateInfo;
 
 pub(super) const NAME: &str = "demo-schema-registry";
 pub(super) const ENABLED: &str = "schemaRegistry: {enabled: true}";

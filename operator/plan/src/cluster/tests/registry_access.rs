@@ -5,6 +5,7 @@ use super::security::SCRAM;
 use super::*;
 use crate::cluster::build::registry::pod::template_as;
 use crate::cluster::live::registry::Identity;
+use crate::objects::labels::RESTART;
 
 fn ready() -> Value {
     json!({"hostIP": "192.0.2.9", "conditions": [{"type": "Ready", "status": "True"}]})

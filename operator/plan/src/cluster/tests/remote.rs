@@ -61,7 +61,7 @@ fn a_problem_is_named_once_and_blocks_nothing() {
 fn an_existing_cluster_is_told_to_raise_the_feature() {
     let mut world = running(BUCKET, 0);
     assert_eq!(report(&mut world, None), "False RemoteStorageNotEnabled");
-    assert_eq!(grants(&world.facts).tiering, crate::topics::Tiering::Disabled);
+    assert_eq!(grants(&world.facts).tiering, crate::rules::tiering::Tiering::Disabled);
     assert_eq!(set(&mut world, &BUCKET.replace("demo", "other")), RESTART);
 }
 

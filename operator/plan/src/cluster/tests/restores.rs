@@ -5,8 +5,8 @@ use render::{UNKNOWN_CLUSTER_ID, VolumeContents, VolumeReport};
 use super::rolls::three_nodes;
 use super::*;
 use crate::cluster::live::adoption::ADOPT_VOLUMES;
-use crate::object::ObjectExt;
-use crate::pki::CertifiedKey;
+use crate::objects::object::ObjectExt;
+use crate::objects::pki::CertifiedKey;
 
 const RESTORED: &str = "RRRRRRRRRRRRRRRRRRRRRA";
 const SET: &str = "demo-nodes";

@@ -3,6 +3,7 @@
 use api::DeletionPolicy;
 
 use super::*;
+use crate::objects::labels::CLUSTER;
 
 const PVC: &str = "data-demo-nodes-0";
 const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";

@@ -1,6 +1,7 @@
 //! Which pods restart, in which order, and what they wait for.
 
 use super::*;
+use crate::objects::labels::RESTART;
 
 /// A cluster of three ready nodes.
 pub(super) fn three_nodes() -> World {
@@ -71,17 +72,17 @@ fn a_restart_can_be_requested_for_a_cluster_or_a_pod() {
     let mut world = World::new(cluster);
     world.reconcile();
     (0..3).for_each(|id| world.start_node("demo", id));
-    world.facts.cluster.metadata.annotations.insert(names::RESTART.to_owned(), "monday".to_owned());
+    world.facts.cluster.metadata.annotations.insert(RESTART.to_owned(), "monday".to_owned());
     assert_eq!(restarts(&world.reconcile()).len(), 3);
     (0..3).for_each(|id| world.start_node("demo", id));
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     // The request can be withdrawn.
-    world.facts.cluster.metadata.annotations.insert(names::RESTART.to_owned(), "tuesday".to_owned());
+    world.facts.cluster.metadata.annotations.insert(RESTART.to_owned(), "tuesday".to_owned());
     assert_eq!(restarts(&world.reconcile()).len(), 3);
     world.facts.cluster.metadata.annotations.clear();
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
 
-    world.edit(Kind::Pod, "demo-nodes-1")["metadata"]["annotations"][names::RESTART] = json!("please");
+    world.edit(Kind::Pod, "demo-nodes-1")["metadata"]["annotations"][RESTART] = json!("please");
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-1: requested by the restart annotation"]);
     world.start_node("demo", 1);
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
@@ -223,7 +224,7 @@ fn a_manual_restart_needs_its_own_approval() {
     world.reconcile();
 
     for word in ["monday", "tuesday"] {
-        world.facts.cluster.metadata.annotations.insert(names::RESTART.to_owned(), word.to_owned());
+        world.facts.cluster.metadata.annotations.insert(RESTART.to_owned(), word.to_owned());
         world.reconcile();
         assert_eq!(world.health(), "False WaitingForApproval Reconciling", "{word}");
         let hash = world.facts.status.plan.clone().unwrap().hash;

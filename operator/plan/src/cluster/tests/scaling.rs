@@ -4,8 +4,9 @@ use api::{RebalanceMode, Role};
 use model::{NodeId, PartitionIndex, TopicPartition};
 
 use super::*;
-use crate::balance::{Balancer, Brokers, Moves, Observed, Partitions, PlacedPartition};
+use crate::cluster::balance::{Balancer, Brokers, Moves, Observed, Partitions, PlacedPartition};
 use crate::cluster::names::POOL;
+use crate::objects::partitions::summarize_partitions;
 
 fn moves(facts: &Facts, brokers: &Brokers, partitions: &Partitions) -> Result<Moves, Problem> {
     let observed =

@@ -41,7 +41,9 @@ fn a_rebuilt_cluster_publishes_and_serves_only_the_saved_cas() {
     assert_eq!(rebuilt.published(), original.published());
     assert_eq!(clients_ca(&rebuilt.facts), clients_ca(&original.facts));
     assert!(
-        rebuilt.presented().is_issued_by(&crate::pki::CertificateInfo::parse(&original.published()).unwrap())
+        rebuilt
+            .presented()
+            .is_issued_by(&crate::objects::pki::CertificateInfo::parse(&original.published()).unwrap())
     );
     assert!(grants(&rebuilt.facts).recovery.awaits_secrets);
 

@@ -5,7 +5,7 @@ use base64::prelude::BASE64_STANDARD;
 use jiff::{SignedDuration, Timestamp};
 
 use super::*;
-use crate::pki::{CertificateInfo, CertifiedKey, Usage};
+use crate::objects::pki::{CertificateInfo, CertifiedKey, Usage};
 
 pub(super) const SCRAM: &str = "tls: true, authentication: {type: scram-sha-512}";
 pub(super) const MUTUAL: &str = "tls: true, authentication: {type: tls}";

@@ -2,7 +2,7 @@
 
 use super::security::{SCRAM, cluster};
 use super::*;
-use crate::service_accounts::LocalIssuer;
+use crate::objects::service_accounts::LocalIssuer;
 
 const AUTHORIZATION: &str = "authorization: {type: simple}";
 

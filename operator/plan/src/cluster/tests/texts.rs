@@ -5,8 +5,9 @@
 use render::{CertificateFiles, NodeSpec, Pod, server_properties};
 
 use super::*;
+use crate::objects::labels::RESTART;
 
-const EVERYTHING: &str = include_str!("../../../../../e2e/valid/everything.yaml");
+const EVERYTHING: &str = include_str!("../../../../../e2e/data/valid/everything.yaml");
 const MARK: &str = "hostile";
 const ENDINGS: [&str; 8] = [
     "\nhostile=1",

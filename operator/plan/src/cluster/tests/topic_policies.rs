@@ -1,7 +1,7 @@
 //! `spec.topicPolicies`: when the brokers get them, and what is reported until then.
 
 use super::*;
-use crate::topics::policies::CONFIG_KEY;
+use crate::rules::policies::CONFIG_KEY;
 
 const LEDGER: &str = "[{name: ledger, allowDeletion: false}]";
 

@@ -1,4 +1,4 @@
-//! The rules of [`crate::workload`], over the nodes, the registry, a link's workers and Connect's workers together.
+//! The rules of [`crate::rules::workload`], over the nodes, the registry, a link's workers and Connect's workers together.
 
 use k8s_openapi::api::core::v1::Pod;
 use serde::de::DeserializeOwned;
@@ -6,11 +6,12 @@ use serde::de::DeserializeOwned;
 use super::registry::ENABLED;
 use super::security::SCRAM;
 use super::*;
-use crate::connect::{self, KafkaConnect};
-use crate::links::{Connection, KafkaMirrorLink, Runtime, WorkerObjects};
-use crate::managed::{Grants, Managed};
-use crate::workload::lost_node;
-use crate::workload::peers::Guard;
+use crate::kinds::connect::{self, ManagedConnect};
+use crate::kinds::links::{Connection, ManagedLink, Runtime, WorkerObjects};
+use crate::rules::grants::Grants;
+use crate::rules::managed::Managed;
+use crate::rules::peers::Guard;
+use crate::rules::workload::lost_node;
 use crate::{Object, ObjectExt, Reason};
 
 const RUNTIME: Runtime<'_> = Runtime { image: "ottla:1", upgrades: false, image_pull_secrets: &[] };
@@ -25,9 +26,9 @@ fn resource<Spec: Clone + DeserializeOwned, Status: Default>(spec: Value) -> Man
 /// A cluster with a registry, a link and a `KafkaConnect`.
 struct Namespace {
     cluster: World,
-    link: KafkaMirrorLink,
+    link: ManagedLink,
     link_objects: WorkerObjects,
-    connect: KafkaConnect,
+    connect: ManagedConnect,
     connect_objects: connect::Live,
 }
 

@@ -43,7 +43,7 @@ pub(in crate::cluster) fn image_too_old(facts: &Facts) -> Option<Problem> {
 pub(in crate::cluster) fn refused(facts: &Facts) -> BTreeMap<String, String> {
     let mut refused = facts.refused_configs.clone();
     // No pod starts with the policies, so their refusal must not hold up a restart.
-    refused.remove(crate::topics::policies::CONFIG_KEY);
+    refused.remove(crate::rules::policies::CONFIG_KEY);
 
     let Some(configs) = &facts.configs else {
         refused.extend(known_keys::refused(facts));

@@ -13,10 +13,11 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use crate::cluster::live::identity;
 use crate::cluster::live::ownership::{is_being_deleted, name_taken, other_cluster};
 use crate::cluster::live::pvcs::{self, Pvc};
-use crate::cluster::names::{CLUSTER, CLUSTER_ID, FORMED, Names, POOL, node_ids};
+use crate::cluster::names::{CLUSTER_ID, FORMED, Names, POOL, node_ids};
 use crate::cluster::problem::listed_pvcs;
 use crate::cluster::{Concern, Facts, Owner, Problem, owner};
-use crate::object::ObjectExt;
+use crate::objects::labels::CLUSTER;
+use crate::objects::object::ObjectExt;
 use crate::{Kind, ObjectId, Reason};
 
 /// The label of Strimzi's PVCs, which have the same form of name as Ottla's.

@@ -10,7 +10,7 @@ use crate::cluster::live::pools::removed_pool;
 use crate::cluster::live::pvcs::Pvc;
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{Facts, Problem};
-use crate::object::StatefulSetExt;
+use crate::objects::object::StatefulSetExt;
 use crate::{Kind, ObjectId, Reason};
 
 /// The problem of a pool whose name or node IDs are still used by a removed pool. The ambiguity blocks the whole spec.

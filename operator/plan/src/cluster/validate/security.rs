@@ -9,7 +9,7 @@ use crate::cluster::live::listeners::{self, Files};
 use crate::cluster::live::{image, pods, service_accounts};
 use crate::cluster::names::{Names, broker_pools, node_ids};
 use crate::cluster::{BrokerConfigs, Concern, Facts, Problem};
-use crate::object::{PodExt, termination_messages};
+use crate::objects::object::{PodExt, termination_messages};
 
 /// Settings that the images of older releases do not support.
 struct Feature {

@@ -7,7 +7,7 @@ use crate::cluster::live::registry::Identity;
 use crate::cluster::own_pods::node::START_SECONDS_MAX;
 use crate::cluster::own_pods::registry::PRE_STOP_SECONDS;
 use crate::cluster::{Facts, own_pods};
-use crate::pod_spec::template::{self, Target};
+use crate::objects::pod_spec::template::{self, Target};
 
 /// The shortest grace period in which a broker can hand over its leaderships and close its logs.
 const GRACE_SECONDS_MIN: i64 = 10;

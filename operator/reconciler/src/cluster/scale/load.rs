@@ -6,8 +6,8 @@ use client::{Client, ClientError};
 use env::Env;
 use gate::Layout;
 use model::Instant;
-use plan::balance::Observed;
 use plan::cluster::Facts;
+use plan::cluster::balance::Observed;
 
 use super::{Worker, placed};
 use crate::catalog::Key;

@@ -8,9 +8,9 @@ use env::Env;
 use gate::Layout;
 use model::{NodeId, TopicPartition};
 use plan::Reason;
-use plan::balance::Moves;
+use plan::cluster::balance::Moves;
+use plan::cluster::throttle::{Throttle, Transfer, Transfers};
 use plan::cluster::{Backlog, Facts, ObjectChange, PartitionState, Plan, Problem, Reassignment};
-use plan::throttle::{Throttle, Transfer, Transfers};
 
 use super::{Next, Scaled, Worker, lost_rack, merge, observed, problem, unreachable};
 use crate::catalog::Key;
@@ -193,7 +193,7 @@ fn status(layout: &Layout, moves: &Moves, pace: Pace, rebalance: bool) -> MovesS
     let remaining_bytes: u64 = running.chain(layout.relocations.values().copied()).sum();
     MovesStatus {
         partitions: rounded(moving.len() as u64),
-        names: plan::cluster::summarize_partitions(moving),
+        names: plan::objects::partitions::summarize_partitions(moving),
         bytes: rounded(moves.bytes + remaining_bytes),
         seconds: Some(rounded(pace.seconds_left)),
         rebalance,

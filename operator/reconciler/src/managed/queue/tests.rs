@@ -1,5 +1,5 @@
 use api::{KafkaTopicSpec, KafkaTopicStatus};
-use plan::topics::{FINALIZER, KafkaTopic};
+use plan::kinds::topics::{FINALIZER, ManagedTopic};
 
 use super::*;
 use crate::topics::Topics;
@@ -32,7 +32,7 @@ fn resource(name: &str, version: u64, generation: i64) -> Resource {
         drift: Default::default(),
         deletion_policy: api::DeletionPolicy::Delete,
     };
-    let object = KafkaTopic {
+    let object = ManagedTopic {
         namespace: "ns".to_owned(),
         name: name.to_owned(),
         created_at: 0,
@@ -60,7 +60,7 @@ fn made_ready(resource: &Resource) -> Resource {
     ready.version += 2;
     ready.finalizers.push(FINALIZER.to_owned());
     ready.object.has_finalizer = true;
-    ready.object.status = ready.object.status(&plan::topics::ready(), None, "now");
+    ready.object.status = ready.object.status(&plan::kinds::topics::ready(), None, "now");
     ready
 }
 

@@ -12,7 +12,7 @@ use crate::cluster::live::ownership::other_cluster;
 use crate::cluster::live::pods;
 use crate::cluster::names::{Names, brokers, service_ids};
 use crate::cluster::{Facts, Owner, Problem, REGISTRY, owner};
-use crate::object::{ObjectExt, PodExt};
+use crate::objects::object::{ObjectExt, PodExt};
 use crate::{Kind, ObjectId, Reason};
 
 /// How many nodes the bootstrap address of a `nodeport` listener names: enough for a client to find a reachable one.

@@ -9,8 +9,8 @@ use super::first_of;
 use super::routes::route_metadata;
 use crate::cluster::names::{Names, brokers};
 use crate::cluster::{Facts, Problem};
-use crate::object::ObjectExt;
-use crate::object::openshift::Route;
+use crate::objects::object::ObjectExt;
+use crate::objects::object::openshift::Route;
 use crate::{Kind, ObjectId, Reason};
 
 /// On a Route whose host is from the spec: that host.

@@ -16,7 +16,7 @@ use crate::cluster::Facts;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::live::{configuration, image, listeners, pods};
 use crate::cluster::names::{Names, PLACEMENT, broker_pools, brokers, node_ids};
-use crate::object::{ObjectExt, Patch, PodExt, StatefulSetExt, string_map};
+use crate::objects::object::{ObjectExt, Patch, PodExt, StatefulSetExt, string_map};
 use crate::{Kind, ObjectId};
 
 /// The placement of a pod or a pod template.

@@ -9,12 +9,12 @@ use crate::cluster::live::registry;
 use crate::cluster::names::{
     AGENT_PORT, CONTROLLER_PORT, HTTP_PORT, Names, REPLICATION_PORT, cluster_selector, labels,
 };
-use crate::links::link_preference;
-use crate::managed::Grants;
-use crate::object::{match_labels, metadata, string_map};
-use crate::pod_spec::policy_port;
-use crate::workload::Workload;
-use crate::workload::peers::{Guard, connect_workers, mirror_workers};
+use crate::kinds::links::link_preference;
+use crate::objects::object::{match_labels, metadata, string_map};
+use crate::objects::pod_spec::policy_port;
+use crate::rules::grants::Grants;
+use crate::rules::peers::{Guard, connect_workers, mirror_workers};
+use crate::rules::workload::Workload;
 
 /// The ports of the broker's and the agent's metrics. The kubelet's probes use them too, but no policy applies to those.
 const METRICS_PORTS: [u16; 2] = [HTTP_PORT, AGENT_PORT];

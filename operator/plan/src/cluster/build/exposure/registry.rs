@@ -18,12 +18,12 @@ use crate::cluster::live::pods;
 use crate::cluster::live::registry::{Security, active_pods, deployment, id, selector};
 use crate::cluster::names::{Names, labels};
 use crate::cluster::own_pods::registry::{API_PORT_NAME, HTTP_PORT, PROGRAM};
-use crate::managed::Grants;
-use crate::object::{Object, PodExt, StringMap, match_labels, metadata, string_map};
-use crate::pod_spec::deployment::pod_template;
-use crate::pod_spec::policy_port;
-use crate::workload::peers::{Guard, connect_workers};
-use crate::workload::{Settings, Workload};
+use crate::objects::object::{Object, PodExt, StringMap, match_labels, metadata, string_map};
+use crate::objects::pod_spec::deployment::pod_template;
+use crate::objects::pod_spec::policy_port;
+use crate::rules::grants::Grants;
+use crate::rules::peers::{Guard, connect_workers};
+use crate::rules::workload::{Settings, Workload};
 
 /// These make ingress-nginx and the two HAProxy controllers use HTTPS towards the pods.
 const REENCRYPT: [(&str, &str); 3] = [

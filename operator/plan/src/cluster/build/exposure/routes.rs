@@ -11,8 +11,8 @@ use render::Address;
 use super::{addresses, first_of, openshift, spelling};
 use crate::cluster::names::{Names, brokers, labels};
 use crate::cluster::{Facts, Problem, ROUTE_VERSIONS};
-use crate::object::route::{BackendRef, RouteRule, RouteSpec};
-use crate::object::{Object, ObjectExt, StringMap, metadata, string_map, strings};
+use crate::objects::object::route::{BackendRef, RouteRule, RouteSpec};
+use crate::objects::object::{Object, ObjectExt, StringMap, metadata, string_map, strings};
 use crate::{Kind, Reason};
 
 /// Ingress has no field for TLS passthrough. These request it from ingress-nginx and the two HAProxy controllers.

@@ -8,7 +8,7 @@ use crate::cluster::Facts;
 use crate::cluster::build::exposure;
 use crate::cluster::build::services::port;
 use crate::cluster::names::{Names, broker_selector, brokers, cluster_selector, labels, pool_labels};
-use crate::object::{StringMap, metadata};
+use crate::objects::object::{StringMap, metadata};
 
 /// The name of the bootstrap port of a shared load balancer.
 pub(super) const BOOTSTRAP_PORT: &str = "bootstrap";

@@ -13,7 +13,7 @@ use super::{LISTENER, placement};
 use crate::cluster::Facts;
 use crate::cluster::live::pods;
 use crate::cluster::names::{Names, brokers, labels};
-use crate::object::{ObjectExt, PodExt, metadata, string_map, strings};
+use crate::objects::object::{ObjectExt, PodExt, metadata, string_map, strings};
 
 /// The label of the operator's EndpointSlices, and its value.
 pub const SLICE_MANAGER: (&str, &str) = ("endpointslice.kubernetes.io/managed-by", "ottla.dev");

@@ -9,9 +9,9 @@ use crate::cluster::live::listeners::{Files, secret_id};
 use crate::cluster::live::{approval, ownership};
 use crate::cluster::names::labels;
 use crate::cluster::{Facts, Problem};
-use crate::object::certificate::{CertificateSpec, PrivateKey};
-use crate::object::{Certificate, Object, ObjectExt, metadata, strings};
-use crate::security_names::cert_manager_certificate;
+use crate::objects::object::certificate::{CertificateSpec, PrivateKey};
+use crate::objects::object::{Certificate, Object, ObjectExt, metadata, strings};
+use crate::objects::security_names::cert_manager_certificate;
 use crate::{Kind, ObjectId, Reason};
 
 /// cert-manager sets this on the Secrets that it writes.

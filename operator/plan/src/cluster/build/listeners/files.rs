@@ -11,15 +11,15 @@ use serde_json::json;
 
 use super::secrets::{named_by, secret};
 use super::{cert_manager, hosts, keytabs, stored_ca, token_key};
-use crate::ca::CaRole;
 use crate::cluster::live::listeners::{Files, SOURCES, entries, secret_id};
 use crate::cluster::live::{approval, pods, registry};
 use crate::cluster::names::{NODE_SPEC, RENEW_CERTIFICATES};
 use crate::cluster::validate::validate;
 use crate::cluster::{Facts, Problem};
-use crate::object::{ObjectExt, StatefulSetExt, TypedObject, string_map};
-use crate::pki::{self, CertificateInfo, CertifiedKey, Usage};
-use crate::security_names::{CA_CERTIFICATE, cert_manager_certificate};
+use crate::objects::ca::CaRole;
+use crate::objects::object::{ObjectExt, StatefulSetExt, TypedObject, string_map};
+use crate::objects::pki::{self, CertificateInfo, CertifiedKey, Usage};
+use crate::objects::security_names::{CA_CERTIFICATE, cert_manager_certificate};
 use crate::{ObjectId, Reason};
 
 const CERT_MANAGER: &str = "cert-manager";

@@ -11,7 +11,7 @@ use crate::cluster::build::bootstrap_services;
 use crate::cluster::build::exposure::{addresses, placement, registry};
 use crate::cluster::live::{listeners, pods};
 use crate::cluster::names::Names;
-use crate::object::PodExt;
+use crate::objects::object::PodExt;
 
 /// How many addresses of Kubernetes nodes that have no pod of the cluster stay in a certificate.
 const FORMER_ADDRESSES_MAX: usize = 64;

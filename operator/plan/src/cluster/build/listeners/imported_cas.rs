@@ -3,12 +3,12 @@
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Secret;
 
-use crate::ca::{Ca, CaRole, Origin};
 use crate::cluster::live::listeners::{entries, secret_id};
 use crate::cluster::{Facts, Problem};
-use crate::object::TypedObject;
-use crate::pki::{self, PkiError};
-use crate::security_names::{CA_CERTIFICATE, CA_KEY};
+use crate::objects::ca::{Ca, CaRole, Origin};
+use crate::objects::object::TypedObject;
+use crate::objects::pki::{self, PkiError};
+use crate::objects::security_names::{CA_CERTIFICATE, CA_KEY};
 use crate::{ObjectId, Reason};
 
 /// The Secrets that the CA of this role is imported from.

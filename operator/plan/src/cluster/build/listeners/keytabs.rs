@@ -11,8 +11,8 @@ use crate::cluster::build::exposure::addresses;
 use crate::cluster::live::listeners::Files;
 use crate::cluster::names::brokers;
 use crate::cluster::{Facts, Problem};
-use crate::kerberos::{ServicePrincipals, listener_keytab};
-use crate::object::secret_bytes;
+use crate::objects::kerberos::{ServicePrincipals, listener_keytab};
+use crate::objects::object::secret_bytes;
 
 /// A keytab without keys. Brokers start with it, because some hosts, and so their principals, are known only then.
 pub(super) const EMPTY: [u8; 2] = [5, 2];

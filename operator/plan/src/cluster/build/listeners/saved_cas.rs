@@ -6,11 +6,11 @@ use k8s_openapi::api::core::v1::Secret;
 
 use super::secrets::{secret, writable};
 use super::stored_ca;
-use crate::ca::CaRole;
 use crate::cluster::live::listeners::secret_id;
 use crate::cluster::{Facts, owned};
-use crate::object::Object;
-use crate::secret_backup::SecretBackupError;
+use crate::objects::ca::CaRole;
+use crate::objects::object::Object;
+use crate::objects::secret_backup::SecretBackupError;
 
 type SavedCas = BTreeMap<String, BTreeMap<String, String>>;
 

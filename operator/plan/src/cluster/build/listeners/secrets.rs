@@ -7,7 +7,7 @@ use crate::cluster::build::secrets::opaque_secret;
 use crate::cluster::live::listeners::secret_id;
 use crate::cluster::live::ownership;
 use crate::cluster::{Facts, Problem};
-use crate::object::TypedObject;
+use crate::objects::object::TypedObject;
 use crate::{ObjectId, Reason};
 
 /// The live object, if there is one; a problem if the cluster must not write it.

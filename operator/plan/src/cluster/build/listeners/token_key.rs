@@ -11,9 +11,10 @@ use crate::cluster::live::listeners::{Files, secret_id};
 use crate::cluster::live::pods;
 use crate::cluster::names::NODE_SPEC;
 use crate::cluster::{Facts, Problem};
-use crate::object::{ObjectExt, secret_bytes};
-use crate::security_names::delegation_tokens;
-use crate::{ObjectId, Reason, pki};
+use crate::objects::object::{ObjectExt, secret_bytes};
+use crate::objects::pki;
+use crate::objects::security_names::delegation_tokens;
+use crate::{ObjectId, Reason};
 
 /// The key's own Secret, if the spec enables tokens.
 pub(super) fn id(facts: &Facts) -> Option<ObjectId> {

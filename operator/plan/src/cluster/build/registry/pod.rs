@@ -13,12 +13,12 @@ use crate::cluster::live::registry::{
     self, CONTAINER, Identity, REVISION, SECURITY, Security, deployment, selector,
 };
 use crate::cluster::live::restart_request;
-use crate::cluster::names::{Names, REPLICATION_PORT, RESTART};
+use crate::cluster::names::{Names, REPLICATION_PORT};
 use crate::cluster::own_pods::registry::{CERTIFICATES_DIR, CONFIG, PROGRAM, login_cas, pod_spec};
-use crate::object::{ObjectExt, string_map};
-use crate::pod_spec::deployment::{FITTED, customized, image, pod_template};
-use crate::users::secret::MANAGED_BY;
-use crate::workload::Settings;
+use crate::objects::labels::{MANAGED_BY, RESTART};
+use crate::objects::object::{ObjectExt, string_map};
+use crate::objects::pod_spec::deployment::{FITTED, customized, image, pod_template};
+use crate::rules::workload::Settings;
 
 /// The pod template. An operator upgrade restarts no pod: they get its image when they restart anyway, as they do with
 /// the nodes' image or restart annotation, or when they are failing. The same goes for the namespace's policy, and for

@@ -6,30 +6,12 @@ use std::time::Duration;
 
 use super::{Finding, Node, Probe, ProbedPartition, Topology, listed};
 use crate::Reason;
-use crate::cluster::summarize_partitions;
+use crate::objects::outage::Outage;
+use crate::objects::partitions::summarize_partitions;
 
 /// How long an outage must last to be reported. Controller elections and leader changes, as in a rolling restart, are
 /// shorter.
 pub(super) const FAILOVER_MAX: Duration = Duration::from_secs(10);
-
-/// The topics that clients cannot fully use.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outage {
-    /// All of them: no broker or no active controller responds.
-    Cluster,
-    /// Those with these names.
-    Topics(BTreeSet<String>),
-}
-
-impl Outage {
-    /// Whether it affects a topic.
-    pub fn affects(&self, topic: &str) -> bool {
-        match self {
-            Outage::Cluster => true,
-            Outage::Topics(names) => names.contains(topic),
-        }
-    }
-}
 
 /// The condition `Available`, and the outage if it is not true.
 pub(super) fn assess(topology: &Topology, probe: &Probe) -> (Finding, Option<Outage>) {

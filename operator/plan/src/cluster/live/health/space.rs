@@ -10,7 +10,7 @@ use crate::cluster::live::new_volumes;
 use crate::cluster::live::pvcs::{capacity, requested};
 use crate::cluster::names::Names;
 use crate::cluster::{Concern, Facts, Problem};
-use crate::object::Patch;
+use crate::objects::object::Patch;
 use crate::{Kind, ObjectId, Reason};
 
 /// A volume stays nearly full until its usage falls below this. The gap keeps retention, which frees a segment at a time,

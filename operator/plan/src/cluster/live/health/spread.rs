@@ -7,7 +7,7 @@ use model::TopicPartition;
 
 use super::{Finding, Probe, Topology, listed};
 use crate::Reason;
-use crate::cluster::summarize_partitions;
+use crate::objects::partitions::summarize_partitions;
 
 /// The condition; `None` if the probe does not tell.
 pub(super) fn assess(topology: &Topology, probe: &Probe) -> Option<Finding> {

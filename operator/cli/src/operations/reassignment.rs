@@ -1,0 +1,6 @@
+//! Partition reassignments, for `ottla reassign` and `kafka-reassign-partitions`: their files and their progress.
+
+pub mod file;
+pub mod format;
+pub mod log_dirs;
+pub mod progress;

@@ -1,0 +1,31 @@
+//! What a `KafkaUser` records as its own, so that it owns the same after a restore.
+
+use super::ManagedUser;
+use crate::Reason;
+use crate::rules::recovery::{Ownership, Owning};
+
+impl Owning for ManagedUser {
+    const PREFIX: &str = "user/";
+    const TAKEN: Reason = Reason::UserTaken;
+
+    fn owner_key(&self) -> String {
+        format!("{}{}", Self::PREFIX, self.principal_name())
+    }
+
+    fn has_claimed(&self) -> bool {
+        self.is_owner()
+    }
+
+    fn ownership(&self) -> Option<Ownership> {
+        // A link's user is named after a UID, which no resource has again. It is recorded so that a restore suspends it.
+        self.has_claimed().then(|| Ownership {
+            parts: self.status.managed.clone(),
+            has_certificate: !self.status.certificates.is_empty(),
+            ..self.as_owner()
+        })
+    }
+
+    fn is_named_by(&self, owner: &Ownership) -> bool {
+        self.has_name_of(owner)
+    }
+}
