@@ -1,4 +1,4 @@
-//! What a cluster's brokers make of configs, answered by the broker's own tables.
+//! How a cluster's brokers interpret configs, according to the broker's own tables.
 
 mod startup;
 
@@ -20,19 +20,20 @@ pub type Configs = BTreeMap<String, String>;
 /// The configuration of a cluster's brokers. The default is that of an unknown cluster, which has Kafka's defaults.
 #[derive(Debug, Default)]
 pub(crate) struct Brokers {
-    /// Their `server.properties`.
+    /// The brokers' `server.properties`.
     pub(crate) file: Configs,
     image: MetadataImage,
 }
 
 impl Brokers {
-    /// `remote_level` is the level of [`RemoteStorage::FEATURE`].
+    /// The brokers of a `KafkaCluster`. `remote_level` is the level of [`RemoteStorage::FEATURE`].
     pub(crate) fn new(cluster: &KafkaCluster, remote_level: i16) -> Self {
         let pool = cluster.spec.pools.iter().find(|pool| pool.roles.contains(&Role::Broker));
         let rendered =
             pool.and_then(|pool| startup::server_properties(&NodeSpec::for_pool(cluster, pool)).ok());
 
-        // The check of the cluster reports why nothing is rendered, and the invalid values.
+        // A failure to render and invalid values are ignored here, because the check of the cluster
+        // reports them.
         let mut file = texts(&cluster.spec.config);
         file.extend(rendered.into_iter().flatten().map(|(key, property)| (key, property.value)));
         file.retain(|key, value| invalid_value(key, value).is_none());

@@ -14,7 +14,7 @@ pub struct Plan {
 /// One consequence of a change of manifests.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// How serious it is.
+    /// How serious the change is.
     pub class: Class,
     /// The name of a [`Reason`], or for a refusal by the operator the reason of its condition.
     pub reason: &'static str,
@@ -24,7 +24,7 @@ pub struct Change {
     pub namespace: String,
     /// The resource's name.
     pub name: String,
-    /// What a reader knows it as, such as `topic orders (shop/main)`.
+    /// The name by which a reader knows the object, such as `topic orders (shop/main)`.
     pub subject: String,
     /// The field, such as `spec.pools[nodes].replicas`; empty for the whole resource.
     pub field: String,
@@ -43,17 +43,17 @@ pub struct Change {
 /// How serious a change is, the worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Class {
-    /// It would not be applied.
+    /// The change would not be applied.
     Refused,
-    /// It deletes records, or lets acknowledged ones be lost.
+    /// The change deletes records, or lets acknowledged ones be lost.
     DataLoss,
-    /// It locks clients out, or lets many more in.
+    /// The change locks clients out, or lets many more in.
     Access,
-    /// Reverting the commit does not undo it.
+    /// Reverting the commit does not undo the change.
     Irreversible,
-    /// Clients may notice it.
+    /// Clients may notice the change.
     Disruptive,
-    /// The manifests alone do not tell.
+    /// The manifests alone do not show what the change does.
     Unknown,
     /// Any other change.
     Safe,
@@ -62,7 +62,7 @@ pub enum Class {
 /// Whether a backup would cover a loss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Backup {
-    /// The backup has the records, if it is working.
+    /// The backup has the records, provided that it is working.
     Covered {
         /// For how long every recovery point is kept; `None` once no cluster deletes any.
         kept_ms: Option<i64>,
@@ -88,7 +88,7 @@ macro_rules! reasons {
                 match self { $($(Self::$name => stringify!($name),)*)* }
             }
 
-            /// The class of its lines.
+            /// The class of the lines with this reason.
             pub fn class(self) -> Class {
                 match self { $($(Self::$name => Class::$class,)*)* }
             }

@@ -23,10 +23,10 @@ pub(crate) use users::granted_acls;
 pub use users::user_stalls;
 pub use workers::link_stalls;
 
-/// Something to say about a resource.
+/// An error, a warning or an unchecked part of one resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// How certain and serious it is.
+    /// How certain and serious the finding is.
     pub severity: Severity,
     /// The reason, usually that of the condition which the resource would get.
     pub reason: &'static str,
@@ -105,7 +105,8 @@ pub(crate) fn in_fleet(fleet: &Fleet<'_>) -> Vec<Finding> {
     all
 }
 
-/// The resources that are declared again later, with the mistakes that a fleet no longer sees.
+/// The findings of resources that are declared again later. A fleet keeps only the later one, so
+/// the earlier one's own mistakes are found here.
 pub(crate) fn duplicates(fleet: &Fleet<'_>, manifests: &Manifests) -> Vec<Finding> {
     let mut all = Vec::new();
     let mut seen = BTreeMap::new();
@@ -128,7 +129,8 @@ pub(crate) fn duplicates(fleet: &Fleet<'_>, manifests: &Manifests) -> Vec<Findin
     all
 }
 
-/// One finding for each cluster or `KafkaConnect` that `entries` need and the fleet lacks, at the first that names it.
+/// One finding for each cluster or `KafkaConnect` that `entries` need and the fleet lacks, at the
+/// first entry that references it.
 pub(crate) fn unknown_references<'a>(
     fleet: &Fleet<'_>,
     entries: impl Iterator<Item = &'a Entry>,
@@ -156,7 +158,8 @@ pub(crate) fn unknown_references<'a>(
     all
 }
 
-/// A name that the input lacks is a mistake if the input has another one that was probably meant.
+/// Reports a reference to a missing resource as a mistake, if the input has another resource that
+/// was probably meant.
 fn check_references(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     for (field, id) in findings.entry.references() {
         if fleet.resolve(&id).is_some() {
@@ -174,12 +177,13 @@ fn check_references(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     }
 }
 
-/// The reason of a resource that names a missing cluster or `KafkaConnect`.
+/// The reason for a resource that references a missing cluster or `KafkaConnect`.
 pub(crate) fn not_found(id: &Id) -> Reason {
     if id.kind == Kind::Connect { Reason::ConnectNotFound } else { Reason::ClusterNotFound }
 }
 
-/// A resource of the same kind and namespace as `missing`, which `entry` does not name already.
+/// A resource of the same kind and namespace as `missing`, which `entry` does not reference
+/// already.
 fn alternative<'a>(fleet: &Fleet<'a>, entry: &Entry, missing: &Id) -> Option<&'a Id> {
     let named = entry.references();
     let external =
@@ -191,7 +195,7 @@ fn alternative<'a>(fleet: &Fleet<'a>, entry: &Entry, missing: &Id) -> Option<&'a
     })
 }
 
-/// Two resources for one topic, principal, group or subject.
+/// Reports a resource that declares the same topic, principal, group or subject as an earlier one.
 fn check_claim(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     let entry = findings.entry;
     let name = entry.kafka_name();
@@ -222,7 +226,7 @@ fn check_claim(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     findings.error(reason, &entry.name_path(), message);
 }
 
-/// A status message, at the field that it starts with.
+/// Turns a status message into a violation at the field that the message starts with.
 pub fn at_field(message: &str) -> Violation {
     let split = message.split_once(": ").filter(|(path, _)| path.starts_with("spec.") && !path.contains(' '));
     let (path, message) = split.unwrap_or(("", message));
@@ -270,7 +274,8 @@ impl<'a> Findings<'a> {
         }
     }
 
-    /// Adds the verdicts that need a person. One that names no field is put at the resource's name.
+    /// Adds the stalled verdicts, which only a user can resolve. A verdict without a field is put
+    /// at the resource's name.
     fn stalls(&mut self, verdicts: impl IntoIterator<Item = Verdict>) {
         for verdict in verdicts.into_iter().filter(|verdict| verdict.health == Health::Stalled) {
             let Violation { path, message } = at_field(&verdict.message);
@@ -285,7 +290,8 @@ impl<'a> Findings<'a> {
         }
     }
 
-    /// A Secret that the input lacks, or has without any data, may be filled by other means.
+    /// Reports a key that a Secret lacks. A Secret that is not in the input, or has no data at all,
+    /// is accepted, because it may be filled by other means.
     fn check_secret_key(&mut self, fleet: &Fleet<'_>, path: &str, SecretKeyRef { name, key }: &SecretKeyRef) {
         let Some(secret) = fleet.get(&self.entry.neighbour(Kind::Secret, name)) else { return };
         let maps = ["data", "stringData"].into_iter().filter_map(|field| secret.object[field].as_object());

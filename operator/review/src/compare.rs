@@ -71,7 +71,14 @@ pub fn compare(old: &Manifests, new: &Manifests, context: &Manifests, pruning: P
     }
 
     for entry in fleets.old.entries.values().filter(|entry| fleets.is_removed(&entry.id)) {
-        plan.changes.extend(pruning::removal(fleets, entry));
+        let changes = pruning::removal(fleets, entry);
+        let may_go_unreported = matches!(entry.id.kind, Kind::Namespace | Kind::Secret | Kind::Misspelt);
+        assert!(
+            may_go_unreported || !changes.is_empty(),
+            "the plan has no line for the removal of {}",
+            entry.id
+        );
+        plan.changes.extend(changes);
     }
     plan.changes.extend(fleets.old.entries.values().filter_map(|entry| pruning::lost_guard(fleets, entry)));
     for finding in check::unknown_references(fleets.new, touched.into_iter()) {
@@ -87,6 +94,12 @@ pub fn compare(old: &Manifests, new: &Manifests, context: &Manifests, pruning: P
         plan.notes.push("The old side has no resource of Ottla, so everything counts as new.".to_owned());
     }
 
+    assert!(
+        plan.changes.iter().all(|change| change.backup.is_some() == (change.class == Class::DataLoss)),
+        "each loss of records, and no other line, must say whether a backup covers it"
+    );
+
+    // The worst lines come first, because a report that is too long drops its last ones.
     plan.changes.sort_by_key(|change| change.class);
     plan
 }
@@ -180,7 +193,8 @@ fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
             return lines.explain("spec");
         }
     } else {
-        // A renamed resource names the same object in another way.
+        // A renamed resource may spell the namespace of the same cluster in another way, which
+        // changes nothing.
         lines.explain("spec.clusterNamespace");
     }
 
@@ -206,7 +220,7 @@ fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
         Kind::Link => workers::link_update(fleets, entries, lines),
         Kind::Connect => workers::connect_update(fleets, entries, lines),
         Kind::Group => external::add_kept_configs(fleets, entries, lines),
-        // Their rules say all.
+        // The other kinds need only the lines that their rules give.
         _ => {}
     }
 }
@@ -262,12 +276,13 @@ impl<T> Pair<T> {
 }
 
 impl Fleets<'_> {
-    /// Whether the object with this id, or the one that this reference named, is removed.
+    /// Whether the object with this id, or the one that this reference resolved to, is removed.
     fn is_removed(&self, id: &Id) -> bool {
         self.old.resolve(id).is_some_and(|old| self.new.get(&old.id).is_none())
     }
 
-    /// Those of the Secrets beside `reader` that both sides have with different contents, or that are removed.
+    /// The Secrets among `names`, in the namespace of `reader`, that are removed or whose contents
+    /// differ between the sides.
     fn changed_secrets<'a>(
         &self,
         reader: &Entry,

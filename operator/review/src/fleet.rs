@@ -47,9 +47,10 @@ pub(crate) struct Cluster<'a> {
     pub(crate) entry: &'a Entry,
     pub(crate) grants: Grants,
     pub(crate) for_users: ClusterFacts,
-    /// For an external cluster, Kafka's defaults stand in for the unknown ones.
+    /// The brokers' configs. For an external cluster, Kafka's defaults stand in for the unknown
+    /// ones.
     pub(crate) brokers: Brokers,
-    /// Empty if they are invalid, which the check of the cluster reports.
+    /// The topic policies; empty if they are invalid, which the check of the cluster reports.
     pub(crate) policies: Policies,
     pub(crate) state_topics: StateTopics,
 }
@@ -63,7 +64,8 @@ pub(crate) struct OwnCluster<'a> {
 }
 
 impl<'a> Fleet<'a> {
-    /// Of two entries with one id, the later counts. `before` is the fleet that this one replaces.
+    /// Indexes entries. Of two with one id, the later counts. `before` is the fleet that this one
+    /// replaces.
     pub(crate) fn new(entries: &[&'a Entry], before: &Fleet<'_>) -> Self {
         let mut fleet =
             Self { entries: entries.iter().map(|entry| (&entry.id, *entry)).collect(), ..Self::default() };
@@ -122,7 +124,8 @@ impl<'a> Fleet<'a> {
         self.entries.get(id).copied()
     }
 
-    /// The resource that a reference names. A `KafkaCluster` wins a name that an external cluster has too.
+    /// The resource that a reference stands for. If both kinds of cluster have the name, that is
+    /// the `KafkaCluster`.
     pub(crate) fn resolve(&self, reference: &Id) -> Option<&'a Entry> {
         match self.get(reference) {
             None if reference.kind == Kind::Cluster => {
@@ -301,7 +304,7 @@ pub fn facts_for_users(cluster: &KafkaCluster) -> ClusterFacts {
     let statuses: Vec<_> = cluster.spec.listeners.iter().map(status).collect();
     let mut facts = ClusterFacts::new(&cluster.metadata.name, &cluster.spec, &statuses, None);
 
-    // Otherwise the plan of each user would encrypt a trust store.
+    // The certificates are dropped again, or the plan of each user would encrypt a trust store.
     facts.listeners.iter_mut().for_each(|listener| listener.certificates.clear());
     facts
 }

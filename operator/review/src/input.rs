@@ -1,4 +1,5 @@
-//! The objects of some manifest files. A faulty resource stays among them, so that it is not taken for a removed one.
+//! The objects of some manifest files. A faulty resource stays among them. Otherwise the plan would
+//! take it for a removed one, and report a deletion that does not happen.
 
 mod tools;
 mod variables;
@@ -22,9 +23,9 @@ pub struct Manifests {
 /// Why files are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// They are checked or changed.
+    /// The files are the subject of the check or the plan.
     Reviewed,
-    /// They come from another repository, and stay as they are.
+    /// The files come from another repository, and stay as they are.
     Context,
 }
 
@@ -40,7 +41,7 @@ pub(crate) enum Kind {
     Link,
     Connect,
     Connector,
-    /// Addressed to Ottla, which has no such kind.
+    /// An object of Ottla's API group, with a kind that Ottla does not have.
     Misspelt,
     Secret,
     Namespace,
@@ -51,7 +52,7 @@ pub(crate) enum Kind {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Id {
     pub(crate) kind: Kind,
-    /// Empty for a kind without namespaces.
+    /// The namespace; empty for a kind without namespaces.
     pub(crate) namespace: String,
     pub(crate) name: String,
 }
@@ -66,7 +67,7 @@ pub(crate) struct Entry {
     pub(crate) object: Value,
     /// The resource, with a namespace; `None` if it is not Ottla's, or cannot be read.
     pub(crate) resource: Option<AnyResource>,
-    /// Why the API server would refuse it.
+    /// Why the API server would reject the object.
     pub(crate) errors: Vec<FileError>,
     /// The paths of the values that a tool has yet to substitute or decrypt.
     pub(crate) unresolved: BTreeSet<String>,
@@ -104,7 +105,7 @@ impl Manifests {
         self.resources().any(Entry::is_live)
     }
 
-    /// The namespaces that the resources name; `None` stands for those that name none.
+    /// The namespaces that the resources set; `None` stands for the resources that set none.
     pub fn namespaces(&self) -> BTreeSet<Option<&str>> {
         self.resources().map(|entry| written_namespace(&entry.object)).collect()
     }
@@ -115,7 +116,7 @@ impl Manifests {
 }
 
 impl Entry {
-    /// Returns `None` for an object that does not matter.
+    /// Reads one object. Returns `None` for an object that does not matter to a review.
     fn read(mut place: Place, default_namespace: &str, role: Role) -> Option<Self> {
         let object = place.to_json();
         let metadata = &object["metadata"];
@@ -191,7 +192,7 @@ impl Entry {
         Some(Id::new(Kind::Cluster, namespace, self.spec_text("cluster")?))
     }
 
-    /// The parent, or the clusters of a link, each with the field that names it.
+    /// The parent, or the clusters of a link, each with the field that references it.
     pub(crate) fn references(&self) -> Vec<(String, Id)> {
         let field = if self.id.kind == Kind::Connector { "spec.connect" } else { "spec.cluster" };
         let mut references = Vec::from_iter(self.parent().map(|parent| (field.to_owned(), parent)));
@@ -304,7 +305,7 @@ impl Kind {
         }
     }
 
-    /// The field that names what a resource of this kind owns in Kafka.
+    /// The field with the name of what a resource of this kind owns in Kafka.
     pub(crate) fn name_field(self) -> Option<&'static str> {
         match self {
             Self::Topic => Some("topicName"),

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use crate::{Backup, Change, Class, Plan};
 
-/// GitHub refuses a longer comment.
+/// The size limit of the Markdown report. GitHub rejects a longer comment.
 pub const MARKDOWN_BYTES_MAX: usize = 65_536;
 
 /// What no offline plan knows.
@@ -21,7 +21,7 @@ const NOT_CHECKED: [&str; 6] = [
     concat!("an operator other than ", env!("CARGO_PKG_VERSION")),
 ];
 
-/// One line for each change, and a summary.
+/// The plan as text: one line for each change, and a summary.
 pub fn text(plan: &Plan) -> String {
     const SUBJECT_WIDTH_MAX: usize = 60;
     let class_width = plan.changes.iter().map(|change| change.class.name().len()).max().unwrap_or(0);
@@ -45,9 +45,10 @@ pub fn text(plan: &Plan) -> String {
     text + &summary(plan) + "\n" + &footer(plan).join("\n") + "\n"
 }
 
-/// A table of at most [`MARKDOWN_BYTES_MAX`], which drops and counts the least serious lines.
+/// The plan as a Markdown table of at most [`MARKDOWN_BYTES_MAX`]. The least serious lines that do
+/// not fit are dropped and counted.
 pub fn markdown(plan: &Plan) -> String {
-    /// Enough for the sentence about the dropped lines.
+    /// The space that is kept for the sentence about the dropped lines.
     const RESERVED_BYTES: usize = 500;
 
     let footer = footer(plan).join("\n\n");
@@ -78,7 +79,7 @@ pub fn markdown(plan: &Plan) -> String {
     format!("{markdown}\n{footer}\n")
 }
 
-/// One object; docs/reference/plans.md describes it.
+/// The plan as one JSON object, which docs/reference/plans.md describes.
 pub fn json(plan: &Plan) -> Value {
     let count =
         |class: Class| (class.name(), plan.changes.iter().filter(|change| change.class == class).count());
@@ -141,7 +142,8 @@ fn footer(plan: &Plan) -> Vec<String> {
     plan.notes.iter().cloned().chain([format!("Not checked: {}.", NOT_CHECKED.join(", "))]).collect()
 }
 
-/// Such as `1 data-loss, 2 safe`, for changes that are sorted by class.
+/// The number of lines in each class, such as `1 data-loss, 2 safe`. The changes must be sorted by
+/// class.
 fn counts(changes: &[Change]) -> String {
     let classes = changes.chunk_by(|one, other| one.class == other.class);
     Vec::from_iter(classes.map(|same| format!("{} {}", same.len(), same[0].class.name()))).join(", ")
@@ -209,7 +211,8 @@ fn duration(milliseconds: i64) -> String {
     )
 }
 
-/// Nothing is rounded, so that two different values never look equal.
+/// A number in the largest unit that divides it. Nothing is rounded, so that two different values
+/// never look equal.
 fn in_largest_unit(number: i64, units: &[(i64, &str)]) -> String {
     let (size, unit) = units.iter().find(|(size, _)| number % size == 0).expect("the last unit is 1");
     format!("{} {unit}", number / size)

@@ -29,11 +29,13 @@ pub fn startup_violations(cluster: &KafkaCluster) -> Vec<Violation> {
     let mut violations = Vec::new();
     for pool in &cluster.spec.pools {
         let mut spec = NodeSpec::for_pool(cluster, pool);
-        // The broker reports one error at a time.
+        // The broker reports one error at a time, so each rejected key is removed and the start is
+        // tried again.
         loop {
             spec.config.retain(|key, _| !refused.contains_key(key));
             let Err((key, message)) = start(&spec) else { break };
-            // An error that involves two keys can be at the one that has its default.
+            // An error that involves two keys can be reported at the one that has its default. It
+            // is then put at a key of the spec that its message mentions.
             let named = || spec.config.keys().find(|key| message.contains(*key)).cloned();
             let Some(key) = key.filter(|key| spec.config.contains_key(key)).or_else(named) else {
                 violations.push(Violation {

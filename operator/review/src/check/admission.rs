@@ -15,7 +15,8 @@ use super::{Finding, Findings};
 use crate::fleet::{Cluster, Fleet};
 use crate::input::{Entry, Kind};
 
-/// What the controller and the operator say when `new` is applied where `old` exists.
+/// The findings of the controller's and the operator's limits, when `new` is applied where `old`
+/// exists.
 pub(crate) fn findings(old: &Fleet<'_>, new: &Fleet<'_>) -> Vec<Finding> {
     let mut all = Vec::new();
     for cluster in new.all_clusters() {
@@ -79,7 +80,8 @@ pub(crate) fn remaining_totals(old: &Fleet<'_>, new: &Fleet<'_>, cluster: &Clust
     totals
 }
 
-/// Judges a creation or a change, and counts it if it is allowed.
+/// Checks the creation or change of a topic against the policies, and adds it to `totals` if it is
+/// allowed.
 fn admit_topic(old: &Fleet<'_>, entry: &Entry, cluster: &Cluster<'_>, totals: &mut Totals) -> Vec<Finding> {
     let Some(resource) = entry.topic() else { return Vec::new() };
     let name = entry.kafka_name();
@@ -90,7 +92,8 @@ fn admit_topic(old: &Fleet<'_>, entry: &Entry, cluster: &Cluster<'_>, totals: &m
         .as_ref()
         .map_or_else(|| Topic::from(&resource.spec), |existing| updated(existing, &resource));
 
-    // Both have the new defaults, because a changed default is always allowed.
+    // Both states are resolved with the new defaults, because a changed default is always allowed
+    // and must not look like a change of the topic.
     let before = existing.map(|topic| resolved(cluster, &name, &topic));
     let after = resolved(cluster, &name, &desired);
     let violations = cluster.policies.check(before.as_ref(), &after, totals);
@@ -118,7 +121,7 @@ fn admit_topic(old: &Fleet<'_>, entry: &Entry, cluster: &Cluster<'_>, totals: &m
     findings.list
 }
 
-/// Judges the topics that new Connect workers create, as far as no `KafkaTopic` declares them.
+/// Checks the topics that new Connect workers create, as far as no `KafkaTopic` declares them.
 fn admit_storage_topics(
     fleet: &Fleet<'_>,
     entry: &Entry,
@@ -142,8 +145,9 @@ fn admit_storage_topics(
     findings.list
 }
 
-/// Judges the names and partitions of a link's state topic, and of the copies of the source's declared topics. The workers
-/// choose replicas and configs from what both clusters report.
+/// Checks the names and partitions of a link's state topic, and of the copies of the source's
+/// declared topics. Replicas and configs are not checked, because the workers choose them from what
+/// both clusters report.
 fn admit_copies(old: &Fleet<'_>, new: &Fleet<'_>, entry: &Entry) -> Vec<Finding> {
     let Some(link) = entry.link() else { return Vec::new() };
     let Some(target) = new.link_cluster(&link, Side::Target).filter(|target| !target.policies.is_empty())
@@ -212,7 +216,8 @@ fn admit_copies(old: &Fleet<'_>, new: &Fleet<'_>, entry: &Entry) -> Vec<Finding>
     findings.list
 }
 
-/// An existing topic with a new spec. It keeps what the spec leaves open or ignores.
+/// An existing topic after a new spec is applied. The topic keeps the values that the spec leaves
+/// open or ignores.
 pub(crate) fn updated(existing: &Topic, resource: &ManagedTopic) -> Topic {
     let is_ignored = |key: &str| resource.spec.drift.mode_of(key) == DriftMode::Ignore;
     let desired = Topic::from(&resource.spec).with_live_values(existing, is_ignored);

@@ -16,7 +16,7 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     check_bucket(fleet, cluster, findings);
     check_service_accounts(&cluster.resource.spec, findings);
 
-    // The operator renders no node of an invalid spec either.
+    // The checks below render the nodes, which the operator does not do for an invalid spec either.
     if !api::AnyResource::KafkaCluster(cluster.resource.clone()).violations().is_empty() {
         return;
     }
@@ -83,7 +83,8 @@ fn check_features(spec: &KafkaClusterSpec, findings: &mut Findings<'_>) {
     }
 }
 
-/// Only a drill or a deliberate takeover may name the bucket of another cluster.
+/// Reports a bucket and prefix that another cluster has too. Only a drill or a deliberate takeover
+/// may use another cluster's.
 fn check_bucket(fleet: &Fleet<'_>, cluster: &OwnCluster<'_>, findings: &mut Findings<'_>) {
     let claimed_location = |cluster: &OwnCluster<'_>| {
         let spec = &cluster.resource.spec;

@@ -11,7 +11,7 @@ use crate::brokers::{invalid_value, texts};
 use crate::fleet::{Fleet, OwnCluster};
 use crate::input::Kind;
 
-/// More keys than any kind may have.
+/// The most keys that are checked. No kind may have this many.
 const KEYS_MAX: usize = 1000;
 
 /// Checks each key by itself. This needs no readable resource, so another mistake does not hide these.
@@ -19,7 +19,8 @@ pub(super) fn check_keys(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     let entry = findings.entry;
     let spec = &entry.object["spec"];
 
-    // Another Kafka than Ottla may know other keys.
+    // A link's configs are checked only if its target is given as a cluster resource, because
+    // another Kafka may know other keys.
     let is_link_to_ottla = entry.id.kind == Kind::Link && spec["target"]["cluster"].is_string();
     let (path, configs) = if is_link_to_ottla {
         ("spec.configs.set", &spec["configs"]["set"])

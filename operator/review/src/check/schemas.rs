@@ -15,9 +15,9 @@ const DEPTH_MAX: usize = 100;
 /// Why a schema cannot be parsed.
 pub(crate) enum ParseError {
     Invalid(Invalid),
-    /// The subject that refers to itself.
+    /// The references of this subject lead back to it.
     Cycle(String),
-    /// The subject whose text only the registry knows.
+    /// Only the registry has the text of this referenced subject.
     UnknownReference(String),
 }
 

@@ -19,7 +19,8 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     findings.stalls(resource.denial(grants));
     findings.stalls(cluster.state_topics.protect_resource(&resource, None).err());
 
-    // Only its brokers know their number and their defaults.
+    // The remaining checks need the number of brokers and their defaults, which are not known for
+    // an external cluster.
     if cluster.is_external() {
         return findings.stalls(resource.needs_ottla());
     }

@@ -52,7 +52,8 @@ pub fn user_stalls(user: &ManagedUser, grants: &Grants, cluster: &ClusterFacts) 
         return vec![denial];
     }
 
-    // A plan that waits for a password or a CA does not get to the ACLs.
+    // The user is planned a second time without credentials, because a plan that waits for a
+    // password or a CA does not reach the ACLs.
     let mut without_credentials = user.clone();
     without_credentials.spec.authentication = None;
 

@@ -1,4 +1,5 @@
-//! The mistakes of links, Connect workers and connectors. The Secrets that they name are taken to exist.
+//! The mistakes of links, Connect workers and connectors. The Secrets that they reference are
+//! assumed to exist.
 
 use std::collections::BTreeMap;
 
@@ -69,7 +70,7 @@ pub fn link_stalls(link: &ManagedLink, rules: &SecretRules) -> Vec<Verdict> {
         (Ok(source), Ok(target)) => verdicts.extend(link.worker_config(source, target).err()),
         (source, target) => verdicts.extend(source.err().into_iter().chain(target.err())),
     }
-    // The values are placeholders.
+    // The Secrets above have placeholder values, so a verdict on their contents means nothing.
     verdicts.retain(|verdict| verdict.reason != Reason::SecretInvalid);
 
     let filters = mirror::check_filters(&link.spec.settings).into_iter();
@@ -122,7 +123,7 @@ pub(super) fn check_connector(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     let secrets = connect.spec.secrets.iter().map(|name| (name.clone(), None)).collect();
     let workers = Workers { secrets, ..Workers::default() };
 
-    // The operator reports only the first key with a problem.
+    // Each key is checked alone, because the operator reports only the first key with a problem.
     for config in std::mem::take(&mut connector.spec.config) {
         connector.spec.config = [config].into();
         findings.stalls(connector.config_problem(&workers));

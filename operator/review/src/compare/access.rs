@@ -128,7 +128,7 @@ fn add_audit(clusters: Pair<&OwnCluster<'_>>, lines: &mut Lines<'_>) {
     }
 }
 
-/// Names the users whom a listener accepted and no longer does.
+/// The end of a message, which lists the users that a listener accepted and no longer does.
 fn affected_users(fleets: Fleets<'_>, clusters: Pair<&OwnCluster<'_>>, listener: &str) -> String {
     let mut locked_out = Vec::new();
     let mut moved = Vec::new();

@@ -108,7 +108,7 @@ fn add_secrets(fleets: Fleets<'_>, cluster: &OwnCluster<'_>, lines: &mut Lines<'
 fn running<'a>(clusters: Clusters<'a>) -> Running<'a> {
     let stored: KafkaClusterStatus = clusters.old.entry.status();
 
-    // Only the level of this feature holds a change back.
+    // Only the level of this feature can hold a change back, so the forecast needs no other.
     let remote =
         FeatureStatus { level: clusters.old.remote_level, supported: RemoteStorage::IMMUTABLE_LEVEL };
     let status = KafkaClusterStatus {
@@ -179,7 +179,7 @@ fn restart_cause(reason: &RestartReason) -> String {
     }
 }
 
-/// The field that a reason's text names, and that therefore needs no line of its own.
+/// The field that a restart reason's text mentions, and that therefore needs no line of its own.
 fn named_field(reason: &RestartReason, pool: &Pool) -> Option<String> {
     Some(match reason {
         RestartReason::Resources => format!("spec.pools[{}].resources", pool.name),
@@ -249,7 +249,9 @@ fn add_pools(clusters: Clusters<'_>, lines: &mut Lines<'_>) {
     }
 }
 
-/// A topic without `spec.replicas` keeps its replicas in a scale-down. The check of the topics reports the others.
+/// Reports the topics without `spec.replicas` that have more replicas than a scale-down leaves
+/// brokers. Such a topic keeps its replicas. The check of the topics reports those that set the
+/// field.
 fn add_missing_brokers(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut Lines<'_>) {
     let broker_count = clusters.new.grants.broker_count;
     if broker_count >= clusters.old.grants.broker_count {
@@ -320,7 +322,8 @@ fn add_features(clusters: Clusters<'_>, lines: &mut Lines<'_>) {
     }
 }
 
-/// These lines stand for the topics and groups that no manifest declares.
+/// Reports the losses that changed defaults cause. These lines stand for the topics and groups that
+/// no manifest declares.
 fn add_defaults(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut Lines<'_>) {
     let backup = retention::backup(fleets, Some(clusters.new.entry.id.clone()), None);
 
@@ -378,7 +381,8 @@ fn add_backup(clusters: Clusters<'_>, lines: &mut Lines<'_>) {
     }
 }
 
-/// The manifests do not say which topics are held, and a new time also applies to the holds that exist.
+/// Reports a shorter retention hold as a loss. The manifests do not show which topics are held, and
+/// a new time also applies to the holds that exist.
 fn add_retention_holds(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut Lines<'_>) {
     let times_ms = clusters.map(|cluster| cluster.resource.spec.retention_hold_ms().unwrap_or(-1));
     let had_bucket = clusters.old.resource.spec.remote_storage.is_some();
@@ -416,7 +420,8 @@ fn add_if_lowered(
     }
 }
 
-/// A new policy or default changes no topic, but the pull request should show which ones now violate a rule.
+/// Warns of the topics that violate a new policy or default. Neither changes a topic, but the pull
+/// request should show which ones now violate a rule.
 pub(super) fn add_existing_violations(
     fleets: Fleets<'_>,
     clusters: Pair<&Cluster<'_>>,

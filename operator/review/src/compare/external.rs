@@ -33,7 +33,8 @@ pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     };
     clusters::add_existing_violations(fleets, clusters, lines);
 
-    // These need no further change of a resource.
+    // These two kinds of deletion begin as soon as they are allowed, without a change of any other
+    // resource.
     for (what, effect) in [
         (
             Deletable::Configs,
@@ -59,8 +60,8 @@ pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     }
 }
 
-/// Whether a resource's external cluster forbids this deletion. A tool may apply the cluster before or after the
-/// resource, so no side may allow it.
+/// Whether a resource's external cluster forbids this deletion. A tool may apply the cluster before
+/// or after the resource, so the deletion can happen if either side allows it.
 pub(super) fn keeps(fleets: Fleets<'_>, entry: &Entry, what: Deletable) -> bool {
     let sides =
         Vec::from_iter([fleets.old, fleets.new].into_iter().filter_map(|fleet| fleet.cluster_for(entry)));
@@ -92,7 +93,7 @@ pub(super) fn add_kept_configs(fleets: Fleets<'_>, entries: Pair<&Entry>, lines:
     }
 }
 
-/// Whether a resource of an external cluster names another cluster.
+/// Whether a resource of an external cluster now references another cluster.
 pub(super) fn is_move(fleets: Fleets<'_>, entries: Pair<&Entry>) -> bool {
     let was_external = match entries.old.stored_status() {
         Some(status) => !status["externalCluster"].is_null(),
@@ -127,7 +128,8 @@ pub(super) fn add_move(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Li
     lines.explain("spec.adopt");
 }
 
-/// Says that a change waits for mode `Manage`. It keeps its class, because no later plan shows it again.
+/// Adds to a line that its change waits for mode `Manage`. The line keeps its class, because no
+/// later plan shows the change again.
 pub(super) fn mark_observed(change: &mut Change) {
     if change.class != Class::Refused && change.reason != Reason::Warning.name() {
         change.message += "; nothing is written while the cluster is only observed";

@@ -56,11 +56,11 @@ pub(super) struct FieldChange {
 /// Three spellings of one field.
 #[derive(Clone, Default)]
 pub(super) struct Path {
-    /// For readers: `spec.pools[nodes].replicas`.
+    /// The spelling for readers, such as `spec.pools[nodes].replicas`.
     pub(super) label: String,
-    /// For rules: `spec.pools[].replicas`.
+    /// The spelling for rules, such as `spec.pools[].replicas`.
     pub(super) pattern: String,
-    /// For the line in the new file: `spec.pools[0].replicas`.
+    /// The spelling that finds the line in the new file, such as `spec.pools[0].replicas`.
     pub(super) position: String,
     /// The last part of all three, if it is a key of a map and so may contain dots.
     pub(super) key: Option<String>,
@@ -86,7 +86,8 @@ pub(super) fn changes(entries: Pair<&Entry>) -> Vec<FieldChange> {
         );
     }
 
-    // Tools and the operator add their own to a live object, and an apply keeps those.
+    // Removed labels and annotations of a live object are ignored. Tools and the operator add their
+    // own, and an apply keeps those.
     if entries.old.is_live() {
         let metadata = walk.changes.split_off(spec_count);
         walk.changes.extend(metadata.into_iter().filter(|change| !change.values.new.is_null()));
@@ -149,7 +150,7 @@ impl Walk {
         }
     }
 
-    /// An added or removed item is one change.
+    /// Compares a list whose items are identified by `key`. An added or removed item is one change.
     fn map_list(&mut self, schema: &Value, path: &Path, key: &str, lists: Pair<&Value>) {
         let lists = lists.map(|list| list.as_array().map_or(&[][..], Vec::as_slice));
         let names: BTreeSet<String> =

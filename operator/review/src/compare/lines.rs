@@ -10,7 +10,7 @@ use crate::input::{Entry, Kind};
 use crate::report::{config_value, listed};
 use crate::{Backup, Change, Class, Reason};
 
-/// A longer value is not printed.
+/// The longest value that is printed.
 const VALUE_BYTES_MAX: usize = 200;
 
 pub(super) struct Lines<'a> {
@@ -62,7 +62,11 @@ impl<'a> Lines<'a> {
         message: impl Into<String>,
         backup: Backup,
     ) {
-        assert_eq!(reason.class(), Class::DataLoss);
+        assert_eq!(
+            reason.class(),
+            Class::DataLoss,
+            "a loss of records must be in the class that `--fail-on data-loss` finds"
+        );
         self.add(reason, field, message).backup = Some(backup);
     }
 
@@ -86,7 +90,8 @@ impl<'a> Lines<'a> {
         self.unexplained.retain(|change| !change.path.is_within(field));
     }
 
-    /// Like [`Self::explain`], for a line that says only that pods restart. A field with another consequence keeps its own.
+    /// Like [`Self::explain`], for a line that says only that pods restart. A field with another
+    /// consequence keeps its own line, or the restart would hide a loss of records or of access.
     pub(super) fn explain_by_restart(&mut self, field: &str) {
         let kind = self.entry.id.kind;
         self.unexplained.retain(|change| {
@@ -136,7 +141,7 @@ fn mark_blocked(change: &mut Change) {
     change.message += "; not planned until the refusal is resolved";
 }
 
-/// Such as `pools[nodes].storage.size 1Gi -> 2Gi`.
+/// Describes a changed field, such as `pools[nodes].storage.size 1Gi -> 2Gi`.
 fn describe(kind: Kind, field: &FieldChange) -> String {
     let FieldChange { path, values } = field;
     let name = path.label.strip_prefix("spec.").unwrap_or(&path.label);
@@ -153,7 +158,8 @@ fn describe(kind: Kind, field: &FieldChange) -> String {
     }
 }
 
-/// The values of a map may be secrets, unless the map or the key is known not to hold any.
+/// Whether a field's values may be printed. The values of a map may be secrets, unless the map or
+/// the key is known not to hold any.
 fn has_public_value(kind: Kind, field: &FieldChange) -> bool {
     let Some(key) = &field.path.key else { return field.path.pattern != "spec.schema" };
 
@@ -171,7 +177,8 @@ fn has_public_value(kind: Kind, field: &FieldChange) -> bool {
     known.is_some_and(|known| !known.is_sensitive())
 }
 
-/// A short scalar, or a list of them. A URL may carry a password or a token, and a pod template anything.
+/// The text of a short scalar, or of a list of them; `None` for what must not be printed. A URL may
+/// carry a password or a token, and an object such as a pod template may carry anything.
 fn printed(value: &Value) -> Option<String> {
     match value {
         Value::Null => Some("unset".to_owned()),

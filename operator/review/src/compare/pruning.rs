@@ -17,9 +17,10 @@ use crate::{Backup, Change, Class, Reason};
 /// What it means that the new side lacks an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pruning {
-    /// One from Git is removed. One from `kubectl get` stays, because it may come from another repository.
+    /// An object from Git is removed. One from `kubectl get` stays, because it may come from
+    /// another repository.
     ManifestsOnly,
-    /// It is removed.
+    /// The object is removed, wherever it came from.
     All,
 }
 
@@ -57,7 +58,8 @@ pub(super) fn remaining<'a>(
         ));
     }
 
-    // A namespace takes everything in it along.
+    // Deleting a namespace deletes everything in it, also the objects that are protected from
+    // pruning or still declared.
     let survives = |entry: &Entry| !pruned_namespaces.contains(&entry.id.namespace);
     for (entry, tool) in
         protected.into_iter().filter(|(entry, _)| survives(entry) && entry.id.kind != Kind::Secret)
@@ -143,7 +145,7 @@ pub(super) fn forced_replacement(fleets: Fleets<'_>, entry: &Entry, changes: &[C
     changes
 }
 
-/// The line of an object that a tool was told not to prune, and no longer is.
+/// The line of an object that loses its protection against pruning.
 pub(super) fn lost_guard(fleets: Fleets<'_>, old: &Entry) -> Option<Change> {
     let tool = old.keeping_tool()?;
     let new = fleets.new.get(&old.id)?;
@@ -238,6 +240,8 @@ fn topic_fate(fleets: Fleets<'_>, entry: &Entry, successor: Option<&Entry>) -> F
 
     let removed_cluster =
         entry.parent().filter(|id| fleets.is_removed(id)).and_then(|id| fleets.old.resolve(&id));
+    // This comes before the topic's own protections, because none of them keeps records whose
+    // volumes are deleted.
     if removed_cluster.is_some_and(|cluster| volume_deletion(fleets, cluster).is_some()) {
         return Fate::Deleted("its cluster's PVCs are deleted");
     }
@@ -250,7 +254,9 @@ fn topic_fate(fleets: Fleets<'_>, entry: &Entry, successor: Option<&Entry>) -> F
         return Fate::Kept(protection);
     }
 
-    // Only the operator's delay of the deletion saves the records in these cases.
+    // The operator delays the deletion of a topic, and only that saves the records if its cluster
+    // is removed with it or its resource is renamed. A tool that waits for the deletion before its
+    // next step defeats the delay.
     let caveat = "unless the tool waits for each deletion, as Terraform does";
     match (removed_cluster, successor) {
         (Some(cluster), _) if entry.sync_wave() > cluster.sync_wave() => Fate::Deleted(
@@ -275,7 +281,9 @@ fn topic_protection(fleet: &Fleet<'_>, entry: &Entry) -> Option<String> {
         return Some("the resource does not own it".to_owned());
     }
 
-    // A denial rests on names, which must be certain.
+    // The operator keeps the topic of a resource that is not granted. Grants match by name, so that
+    // counts only if the namespace is written and no value is unresolved. Otherwise a mismatch
+    // could report a deleted topic as kept.
     let cluster = fleet.cluster_for(entry);
     let is_certain = entry.unresolved.is_empty()
         && entry.object["metadata"]["namespace"].is_string()

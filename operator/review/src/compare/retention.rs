@@ -12,7 +12,7 @@ use crate::input::Id;
 use crate::report::config_value;
 use crate::{Backup, Reason};
 
-/// For how long every recovery point is kept.
+/// The config key for how long every recovery point is kept.
 pub(super) const DELETE_DELAY: &str = "ottla.remote.delete.delay.ms";
 
 const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
@@ -28,7 +28,7 @@ pub(super) struct Effective<'a> {
 pub(super) struct Loss {
     pub(super) reason: Reason,
     pub(super) key: &'static str,
-    /// Such as `retention.ms 30 d -> 1 h: older records are deleted`.
+    /// The text of the line, such as `retention.ms 30 d -> 1 h: older records are deleted`.
     pub(super) message: String,
 }
 
@@ -75,6 +75,7 @@ pub(super) fn keys() -> BTreeSet<&'static str> {
 }
 
 /// Whether a topic, or with `None` the cluster, is in the backup both before and after the change.
+/// The old side must have written the records to the backup, and the new side must keep them there.
 pub(super) fn backup(fleets: Fleets<'_>, cluster: Option<Id>, topic: Option<&str>) -> Backup {
     let Some(id) = cluster else { return Backup::Unknown };
     let covers = |cluster: &OwnCluster<'_>| {
@@ -99,7 +100,8 @@ pub(super) fn backup(fleets: Fleets<'_>, cluster: Option<Id>, topic: Option<&str
 }
 
 impl Loss {
-    /// An unclean election loses the newest records, which no backup need have.
+    /// Whether a backup covers this loss, given `for_topic`, the coverage of its topic. An unclean
+    /// election loses the newest records, which the backup may not have yet.
     pub(super) fn backup(&self, for_topic: Backup) -> Backup {
         if self.reason == Reason::DurabilityLowered { Backup::NotCovered } else { for_topic }
     }

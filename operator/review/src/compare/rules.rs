@@ -11,11 +11,11 @@ use crate::input::{Kind, is_within};
 use When::*;
 
 pub(super) struct Rule {
-    /// Without `spec.`; `[]` stands for any item.
+    /// The fields that the rule covers, without `spec.`; `[]` stands for any item.
     fields: &'static [&'static str],
     when: When,
     pub(super) reason: Reason,
-    /// What follows from it; empty if the field says enough.
+    /// What follows from the change; empty if the field says enough.
     pub(super) effect: &'static str,
 }
 
@@ -89,7 +89,7 @@ const fn rule(fields: &'static [&'static str], when: When, reason: Reason, effec
     Rule { fields, when, reason, effect }
 }
 
-/// Fields whose change does no harm by itself.
+/// The rule for fields whose change does no harm by itself.
 const fn plain(fields: &'static [&'static str]) -> Rule {
     rule(fields, Always, Changed, "")
 }

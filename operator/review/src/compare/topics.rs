@@ -1,4 +1,4 @@
-//! What the operator does to a topic that is as its old resource left it.
+//! What the operator does to a topic, assuming that the topic is as its old resource left it.
 
 use api::{Deletable, DriftMode, KafkaTopicStatus};
 use plan::kinds::topics::{Change, LiveTopic, ManagedTopic, Risk, TopicAction, partitions};
@@ -75,7 +75,8 @@ fn apply(fleets: Fleets<'_>, entries: Pair<&Entry>, before: &Topic, lines: &mut 
     resource.has_finalizer = entries.old.id == entries.new.id;
     resource.status.topic_id = resource.has_finalizer.then(|| live.id.clone());
 
-    // No label overrides a refusal, so none may rest on an assumed number.
+    // The old partition count is only assumed here, so a lower one is reported as unknown. A
+    // refusal cannot be overridden, so none may rest on an assumed number.
     let requested = resource.spec.partitions;
     if !entries.old.has_count("partitions") && (1..before.partition_count).contains(&requested) {
         let message = format!(
@@ -180,7 +181,9 @@ fn add_losses(
         lines.add_loss(loss.reason, &format!("spec.config.{}", loss.key), &loss.message, loss.backup(backup));
     }
 
-    // What is harmless under Kafka's defaults need not be under the real ones. A restored topic has those of its backup.
+    // A change that is harmless under Kafka's defaults need not be under the real ones. Those are
+    // unknown for an external or unresolved cluster, and for a restored topic, which has the
+    // defaults of its backup.
     let has_known_defaults = clusters.is_some_and(|clusters| {
         !clusters.old.entry.is_unresolved("spec.config") && !clusters.new.entry.is_unresolved("spec.config")
     });

@@ -143,7 +143,8 @@ fn add_acl_changes(user: &ManagedUser, acls: &Pair<BTreeSet<Acl>>, lines: &mut L
     }
 }
 
-/// Asks the broker's authorizer whether `remaining` allow all that `removed` did. New denials get their own lines.
+/// Whether the `remaining` ACLs allow all that `removed` did, according to the broker's authorizer.
+/// New denials are ignored, because they get their own lines.
 fn is_still_allowed(user: &ManagedUser, removed: &Acl, remaining: &BTreeSet<Acl>) -> bool {
     let mut authorizer = Authorizer::new(AuthorizerConfig::default());
     for acl in remaining.iter().filter(|acl| acl.permission == Permission::Allow) {
@@ -175,7 +176,8 @@ fn is_wildcard(acl: &Acl) -> bool {
     acl.pattern_type == PatternType::Literal && acl.resource_name == WILDCARD
 }
 
-/// Such as `topic payments`, `every group`, or `topics that start with shop. from 10.0.0.1`.
+/// Describes an ACL's resource, such as `topic payments`, `every group`, or `topics that start with
+/// shop. from 10.0.0.1`.
 fn resource_name(acl: &Acl) -> String {
     let kind = acl.resource_type.name().to_lowercase().replace('_', " ");
     let resource = if acl.resource_type == ResourceType::Cluster {

@@ -24,7 +24,8 @@ pub(super) fn link_creation(lines: &mut Lines<'_>) {
     let Some(link) = lines.entry.link() else { return };
     lines.add(Reason::Created, "", "is created");
 
-    // A link continues the copies of an earlier one with its name.
+    // A new link continues the copies of an earlier one with its name, so a state that switches
+    // them is reported as a change from `Mirroring`.
     let mut earlier = link.clone();
     earlier.spec.settings.state = LinkState::Mirroring;
     earlier.spec.settings.topics.overrides.iter_mut().for_each(|topic| topic.state = None);
@@ -63,7 +64,8 @@ pub(super) fn link_update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut
     }
 }
 
-/// Compares the keys of `configs.set` that both sides have. The other side of the rest is the source's value.
+/// Reports the losses from the keys of `configs.set` that both sides have. For any other key, one
+/// side is the source's value, which is not known.
 fn add_losses(fleets: Fleets<'_>, links: Pair<&ManagedLink>, lines: &mut Lines<'_>) {
     let configs = links.map(|link| texts(&link.spec.settings.configs.set));
     let kafkas = Brokers::default();

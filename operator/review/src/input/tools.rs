@@ -3,7 +3,8 @@
 use super::Entry;
 
 impl Entry {
-    /// The tool that is told to keep the object when it leaves the manifests.
+    /// The tool that an annotation or label instructs to keep the object when it leaves the
+    /// manifests.
     pub(crate) fn keeping_tool(&self) -> Option<&'static str> {
         if self.has_flux_setting("prune", "disabled") || self.has_flux_setting("reconcile", "disabled") {
             Some("Flux")
@@ -31,7 +32,8 @@ impl Entry {
         self.has_flux_setting("force", "enabled")
     }
 
-    /// Argo CD finishes one wave before it starts the next, and prunes the highest first.
+    /// The object's Argo CD sync wave. Argo CD finishes one wave before it starts the next, and
+    /// prunes the highest first.
     pub(crate) fn sync_wave(&self) -> i64 {
         self.annotation("argocd.argoproj.io/sync-wave").and_then(|wave| wave.trim().parse().ok()).unwrap_or(0)
     }

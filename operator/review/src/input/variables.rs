@@ -13,7 +13,8 @@ use super::{Kind, is_within};
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Names {
     All,
-    /// Connectors have placeholders of their own, such as `${topic}`.
+    /// Only names in upper case, because connectors have placeholders of their own, such as
+    /// `${topic}`.
     UpperCase,
 }
 
@@ -41,7 +42,8 @@ pub(super) fn read_around(place: &Place, unresolved: &BTreeSet<String>, reading:
     };
     let (excused, errors): (Vec<_>, Vec<_>) = reading.errors.into_iter().partition(is_at_unresolved);
 
-    // Without its name, a resource would stand for another object.
+    // An invalid name is never dropped, because without it a resource would stand for another
+    // object.
     let is_name = |path: &str| {
         ["metadata.name", "spec.topicName", "spec.userName", "spec.subject", "spec.groupId"].contains(&path)
     };
@@ -56,7 +58,8 @@ pub(super) fn read_around(place: &Place, unresolved: &BTreeSet<String>, reading:
 }
 
 fn collect(value: &Value, path: String, names: Names, paths: &mut BTreeSet<String>) {
-    /// No field has a longer path, and longer ones would cost time for each value.
+    /// The longest path that is followed. No field has a longer one, and longer ones would cost
+    /// time for each value.
     const PATH_BYTES_MAX: usize = 1000;
 
     match value {

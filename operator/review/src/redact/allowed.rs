@@ -22,7 +22,7 @@ const CONNECT_KEYS: &[&str] = &[
     "transforms",
     "value.converter",
 ];
-/// How keys end whose numbers are quantities, and not PINs.
+/// The endings of keys whose numbers are quantities, and not PINs.
 const QUANTITY_ENDINGS: &[&str] =
     &[".bytes", ".factor", ".max", ".ms", ".partitions", ".port", ".records", ".retries", ".size"];
 const VARIABLES: &[&str] = &[
@@ -46,7 +46,8 @@ const ANNOTATION_PREFIXES: &[&str] = &[
     "pv.kubernetes.io/",
     "volume.kubernetes.io/",
 ];
-/// A digest of a password would let a reader try guesses.
+/// The words that mark an annotation as a digest. It is hidden, because the digest of a password
+/// would let a reader test guesses.
 const DIGEST_WORDS: &[&str] = &["checked", "checksum", "digest", "hash", "ottla.dev/revision"];
 
 /// Whether a container or a probe runs one of Ottla's programs, which take no secret as an argument and log none.

@@ -9,14 +9,16 @@ use serde_json::{Map, Value};
 use super::allowed::{is_annotation_allowed, is_config_allowed, is_variable_allowed, runs_ottla};
 use super::{HIDDEN, TextFilter};
 
-/// A shorter value that is not named like a password is hidden only in its own field: it is a part of too many words.
+/// The shortest hidden value that is also hidden in other texts. A shorter one is a part of too
+/// many words, so it is hidden only in its own field, unless it is named like a password.
 const SUSPECT_BYTES_MIN: usize = 8;
 /// The longest annotation that is kept without being understood.
 const PLAIN_ANNOTATION_BYTES_MAX: usize = 100;
-/// Anything deeper is hidden. Annotations can nest JSON beyond the parser's own limit.
+/// The deepest level that is visited; anything deeper is hidden. Annotations can nest JSON beyond
+/// the parser's own limit.
 const DEPTH_MAX: usize = 64;
 
-/// The first pass.
+/// The first pass of a redaction, which hides the values of fields and remembers them.
 #[derive(Default)]
 pub struct FieldFilter {
     passwords: Redactor,
@@ -74,7 +76,8 @@ impl FieldFilter {
             }
             ("env" | "httpHeaders", Value::Array(variables)) => self.hide_variables(variables),
             ("terminated", Value::Object(state)) => {
-                // It is the end of a log, of any program.
+                // The termination message is the end of a log, and the program that wrote it may
+                // print anything.
                 state.entry("message").and_modify(|message| *message = HIDDEN.into());
             }
             ("name" | "namespace" | "topicName", Value::String(name)) => {
@@ -106,7 +109,8 @@ impl FieldFilter {
         }
     }
 
-    /// Each argument is taken for the value of the one before it, as in `--password VALUE`.
+    /// Hides all arguments of a command. Each is taken for the value of the one before it, as in
+    /// `--password VALUE`.
     fn hide_arguments(&mut self, arguments: &mut Value) {
         let Value::Array(arguments) = arguments else { return self.hide("", arguments) };
         let mut previous = String::new();
@@ -120,7 +124,8 @@ impl FieldFilter {
     fn hide_annotations(&mut self, annotations: &mut Map<String, Value>, depth: usize) {
         for (name, value) in annotations {
             let text = as_text(value);
-            // Also one that is not kept: the last applied configuration can have an earlier password.
+            // An annotation is searched for passwords even if it is not kept, because the last
+            // applied configuration can have an earlier password.
             let kept = if let Ok(mut embedded @ Value::Object(_)) = serde_json::from_str(&text) {
                 self.visit(&mut embedded, depth + 1);
                 Some(embedded.to_string())

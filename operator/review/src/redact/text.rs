@@ -8,7 +8,8 @@ use serde_json::Value;
 
 use super::HIDDEN;
 
-/// What is hidden for its form. The groups `before` and `after` stay.
+/// The patterns of text that is hidden because of its form. The groups `before` and `after` stay
+/// visible.
 const FORMS: [&str; 10] = [
     // A private key, also without its end, and the lines of one without its beginning.
     r"(?s)-----BEGIN [A-Z ]*PRIVATE KEY-----(?:.*?-----END [A-Z ]*-----|[A-Za-z0-9+/=\\\s]*)",
@@ -38,7 +39,7 @@ const JAVA_LINES: [(&str, &str); 3] = [
     (r"^((?:Caused by: )?(?:[a-z0-9]+\.)+[A-Za-z0-9$]+(?:Exception|Error))(?::.*)?$", "$1"),
 ];
 
-/// The second pass.
+/// The second pass of a redaction, which hides known secrets and credentials in any text.
 pub struct TextFilter {
     passwords: Redactor,
 }
@@ -48,7 +49,7 @@ impl TextFilter {
         Self { passwords }
     }
 
-    /// `text` without secrets.
+    /// Returns `text` without its secrets.
     pub fn apply(&self, text: &str) -> String {
         static COMPILED: LazyLock<[Regex; FORMS.len()]> = LazyLock::new(|| FORMS.map(compile));
 
