@@ -22,7 +22,7 @@ fuzz_target!(init: seeds::manifests(), |input: &[u8]| {
     review::check::check(&given, &no_context);
 
     for (old, new) in [(&quickstart, &given), (&given, &quickstart)] {
-        let plan = review::compare(old, new, &no_context, Pruning::All);
+        let plan = review::compare(old, new, &no_context, Pruning::All.into());
         assert!(report::markdown(&plan).len() <= report::MARKDOWN_BYTES_MAX);
 
         let text = report::text(&plan);

@@ -155,6 +155,7 @@ reasons! {
     Unknown {
         ResourceMissing: "A cluster or another resource is not in the input.",
         UnresolvedValue: "A value has a `${VARIABLE}`, is encrypted, or was invalid before.",
+        NotReviewed: "A resource or a file has changed, and could not be compared.",
         DependsOnLiveState: "The effect depends on what is in Kafka, as for an adopted topic.",
         Blocked: "The field belongs to a resource that is refused.",
         NoRule: "This version cannot classify the field.",
@@ -168,6 +169,24 @@ reasons! {
 }
 
 impl Change {
+    /// The line of a changed file whose effect is not known. It belongs to no resource.
+    pub fn not_reviewed(file: &str, message: String) -> Self {
+        Self {
+            class: Reason::NotReviewed.class(),
+            reason: Reason::NotReviewed.name(),
+            kind: "",
+            namespace: String::new(),
+            name: String::new(),
+            subject: format!("file {file}"),
+            field: String::new(),
+            file: file.to_owned(),
+            line: 1,
+            message,
+            backup: None,
+            pods: Vec::new(),
+        }
+    }
+
     /// A line about `entry`, at the line of `field`.
     pub(crate) fn new(
         entry: &Entry,

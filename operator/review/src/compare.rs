@@ -26,7 +26,7 @@ use api::AnyResource;
 
 use crate::check::{self, Finding, Severity};
 use crate::fleet::Fleet;
-use crate::input::{Entry, Id, Kind, Manifests};
+use crate::input::{Entry, Id, Kind, Manifests, Tool};
 use crate::{Change, Class, Plan, Reason};
 use lines::Lines;
 pub use pruning::Pruning;
@@ -41,9 +41,15 @@ struct Pair<T> {
 type Fleets<'a> = Pair<&'a Fleet<'a>>;
 
 /// Compares two sides. `context` belongs to both, as far as neither has its objects.
-pub fn compare(old: &Manifests, new: &Manifests, context: &Manifests, pruning: Pruning) -> Plan {
+pub(crate) fn compare(
+    old: &Manifests,
+    new: &Manifests,
+    context: &Manifests,
+    pruning: Pruning,
+    tool: Option<Tool>,
+) -> Plan {
     let old_fleet =
-        Fleet::new(&Vec::from_iter(context.entries.iter().chain(&old.entries)), &Fleet::default());
+        Fleet::new(&Vec::from_iter(context.entries.iter().chain(&old.entries)), &Fleet::empty(tool));
     let mut plan = Plan::default();
     let remaining = pruning::remaining(&old_fleet, new, context, pruning, &mut plan);
     let new_fleet = Fleet::new(&remaining, &old_fleet);

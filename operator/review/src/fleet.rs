@@ -20,7 +20,7 @@ use plan::rules::tiering::Tiering;
 use security::topic_policy::Policies;
 
 use crate::brokers::Brokers;
-use crate::input::{Entry, Id, Kind};
+use crate::input::{Entry, Id, Kind, Tool};
 
 /// The objects that exist before or after a change.
 #[derive(Default)]
@@ -32,6 +32,8 @@ pub(crate) struct Fleet<'a> {
     pub(crate) external_clusters: BTreeMap<&'a Id, Cluster<'a>>,
     /// The resources that declare each object in Kafka, in the order of the input.
     claims: BTreeMap<Claim, Vec<&'a Entry>>,
+    /// The tool that applies the fleet, if it is known.
+    pub(crate) tool: Option<Tool>,
 }
 
 /// An object in Kafka. Topics that differ only in `.` and `_` are one claim, because they cannot both exist.
@@ -67,8 +69,8 @@ impl<'a> Fleet<'a> {
     /// Indexes entries. Of two with one id, the later counts. `before` is the fleet that this one
     /// replaces.
     pub(crate) fn new(entries: &[&'a Entry], before: &Fleet<'_>) -> Self {
-        let mut fleet =
-            Self { entries: entries.iter().map(|entry| (&entry.id, *entry)).collect(), ..Self::default() };
+        let by_id = entries.iter().map(|entry| (&entry.id, *entry)).collect();
+        let mut fleet = Self { entries: by_id, ..Self::empty(before.tool) };
 
         for entry in entries.iter().copied() {
             if !std::ptr::eq(fleet.entries[&entry.id], entry) {
@@ -95,6 +97,11 @@ impl<'a> Fleet<'a> {
 
         fleet.add_state_topics();
         fleet
+    }
+
+    /// The fleet before anything is applied. The fleets that replace it have its tool.
+    pub(crate) fn empty(tool: Option<Tool>) -> Self {
+        Self { tool, ..Self::default() }
     }
 
     fn add_state_topics(&mut self) {

@@ -11,11 +11,15 @@ use api::{AnyResource, FileError, ManifestFile, Place};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+pub use tools::Tool;
+
 /// The objects of one side of a change.
 #[derive(Debug, Default)]
 pub struct Manifests {
     /// Ottla's resources, and the other objects that affect them, in the order of the files.
     pub(crate) entries: Vec<Entry>,
+    /// Strimzi's objects. They have no [`Entry::resource`], and those of kinds that Ottla lacks are [`Kind::Misspelt`].
+    pub(crate) strimzi: Vec<Entry>,
     /// The documents that are not YAML, or not Kubernetes objects.
     pub unreadable: Vec<FileError>,
 }
@@ -80,9 +84,13 @@ impl Manifests {
         for file in files {
             let scan = file.scan();
             manifests.unreadable.extend(scan.errors);
-            manifests
-                .entries
-                .extend(scan.objects.into_iter().filter_map(|place| Entry::read(place, namespace, role)));
+            for entry in scan.objects.into_iter().filter_map(|place| Entry::read(place, namespace, role)) {
+                if is_strimzis(&entry.object) {
+                    manifests.strimzi.push(entry);
+                } else {
+                    manifests.entries.push(entry);
+                }
+            }
         }
 
         // Among manifests, one that was once saved from `kubectl get` is a manifest too, and its status is stale.
@@ -98,6 +106,11 @@ impl Manifests {
     /// The number of Ottla's resources.
     pub fn resource_count(&self) -> usize {
         self.resources().count()
+    }
+
+    /// The number of Strimzi's resources.
+    pub fn strimzi_count(&self) -> usize {
+        self.strimzi.len()
     }
 
     /// Whether an API server has printed the resources.
@@ -134,6 +147,8 @@ impl Entry {
         let reading = place.read();
         let kind = match (object["apiVersion"].as_str()?, object["kind"].as_str()?) {
             (_, kind) if reading.is_some() => Kind::from_name(kind),
+            (_, "Kafka") if is_strimzis(&object) => Kind::Cluster,
+            (_, kind) if is_strimzis(&object) => Kind::from_name(kind),
             ("v1", "Secret") => Kind::Secret,
             ("v1", "Namespace") => Kind::Namespace,
             (_, "CustomResourceDefinition") if name.ends_with(".ottla.dev") => Kind::Crd,
@@ -147,8 +162,10 @@ impl Entry {
         let id = Id::new(kind, namespace, name);
         let mut entry =
             Self { id, role, place, object, resource: None, errors: Vec::new(), unresolved: BTreeSet::new() };
-        if let Some(reading) = reading {
+        if kind.is_ottlas() {
             entry.unresolved = variables::unresolved_paths(kind, &entry.object);
+        }
+        if let Some(reading) = reading {
             let reading = variables::read_around(&entry.place, &entry.unresolved, reading);
             entry.errors = reading.errors;
             entry.resource = reading.resource.map(|resource| in_namespace(resource, &entry.id.namespace));
@@ -342,6 +359,10 @@ impl fmt::Display for Id {
 /// Whether `path` is `outer`, or a field or an item below it.
 pub(crate) fn is_within(path: &str, outer: &str) -> bool {
     path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+}
+
+fn is_strimzis(object: &Value) -> bool {
+    object["apiVersion"].as_str().is_some_and(|version| version.starts_with("kafka.strimzi.io/"))
 }
 
 fn written_namespace(object: &Value) -> Option<&str> {

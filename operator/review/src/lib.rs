@@ -36,9 +36,11 @@ pub mod check;
 mod compare;
 mod fleet;
 mod input;
+mod products;
 pub mod redact;
 pub mod report;
 
 pub use change::{Backup, Change, Class, Plan, Reason};
-pub use compare::{Pruning, compare};
-pub use input::{Manifests, Role};
+pub use compare::Pruning;
+pub use input::{Manifests, Role, Tool};
+pub use products::{Options, Strimzi, compare};

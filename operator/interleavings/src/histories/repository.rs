@@ -50,7 +50,7 @@ impl Repository {
 
     /// What `ottla plan --from` says about a pull request from this commit to the next.
     pub fn plan(&self, next: &Self) -> Plan {
-        review::compare(&self.read(), &next.read(), &Manifests::default(), Pruning::ManifestsOnly)
+        review::compare(&self.read(), &next.read(), &Manifests::default(), Pruning::ManifestsOnly.into())
     }
 
     fn read(&self) -> Manifests {

@@ -15,10 +15,11 @@ use crate::input::{Entry, Id, Kind, Manifests, Role};
 use crate::{Backup, Change, Class, Reason};
 
 /// What it means that the new side lacks an object.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Pruning {
     /// An object from Git is removed. One from `kubectl get` stays, because it may come from
     /// another repository.
+    #[default]
     ManifestsOnly,
     /// The object is removed, wherever it came from.
     All,
@@ -45,7 +46,7 @@ pub(super) fn remaining<'a>(
         } else if entry.is_live() && pruning == Pruning::ManifestsOnly {
             undeclared_count += 1;
             remaining.push(entry);
-        } else if let Some(tool) = entry.keeping_tool() {
+        } else if let Some(tool) = entry.keeping_tool(old.tool) {
             protected.push((entry, tool));
             remaining.push(entry);
         } else if entry.id.kind == Kind::Namespace && !entry.id.name.is_empty() {
@@ -64,8 +65,8 @@ pub(super) fn remaining<'a>(
     for (entry, tool) in
         protected.into_iter().filter(|(entry, _)| survives(entry) && entry.id.kind != Kind::Secret)
     {
-        let message =
-            format!("leaves the manifests, but {tool} is told not to prune it; another tool would delete it");
+        let caveat = if old.tool.is_none() { "; another tool would delete it" } else { "" };
+        let message = format!("leaves the manifests, but {tool} is told not to prune it{caveat}");
         plan.changes.push(Change::new(entry, Class::Safe, Reason::Kept.name(), "", message));
     }
 
@@ -127,12 +128,13 @@ pub(super) fn removal(fleets: Fleets<'_>, entry: &Entry) -> Vec<Change> {
 
 /// The lines of a resource that its tool deletes and creates again. `changes` are its other lines.
 pub(super) fn forced_replacement(fleets: Fleets<'_>, entry: &Entry, changes: &[Change]) -> Vec<Change> {
+    let tool = fleets.new.tool;
     let is_update_refused = changes.iter().any(|change| change.reason == Reason::TransitionRefused.name());
-    let cause = if entry.is_forced_by_argo_cd() && !changes.is_empty() {
+    let cause = if entry.is_forced_by_argo_cd(tool) && !changes.is_empty() {
         "Argo CD's Force=true deletes the resource at each sync"
-    } else if entry.is_hook() && !changes.is_empty() {
+    } else if entry.is_hook(tool) && !changes.is_empty() {
         "Helm and Argo CD delete a hook before they run it again"
-    } else if entry.is_forced_by_flux() && is_update_refused {
+    } else if entry.is_forced_by_flux(tool) && is_update_refused {
         "Flux's force: enabled deletes a resource whose update is refused"
     } else {
         return Vec::new();
@@ -147,9 +149,9 @@ pub(super) fn forced_replacement(fleets: Fleets<'_>, entry: &Entry, changes: &[C
 
 /// The line of an object that loses its protection against pruning.
 pub(super) fn lost_guard(fleets: Fleets<'_>, old: &Entry) -> Option<Change> {
-    let tool = old.keeping_tool()?;
+    let tool = old.keeping_tool(fleets.old.tool)?;
     let new = fleets.new.get(&old.id)?;
-    if new.keeping_tool().is_some() || old.is_live() || old.id.kind == Kind::Secret {
+    if new.keeping_tool(fleets.new.tool).is_some() || old.is_live() || old.id.kind == Kind::Secret {
         return None;
     }
 
@@ -257,13 +259,14 @@ fn topic_fate(fleets: Fleets<'_>, entry: &Entry, successor: Option<&Entry>) -> F
     // The operator delays the deletion of a topic, and only that saves the records if its cluster
     // is removed with it or its resource is renamed. A tool that waits for the deletion before its
     // next step defeats the delay.
+    let tool = fleets.new.tool;
     let caveat = "unless the tool waits for each deletion, as Terraform does";
     match (removed_cluster, successor) {
-        (Some(cluster), _) if entry.sync_wave() > cluster.sync_wave() => Fate::Deleted(
+        (Some(cluster), _) if entry.sync_wave(tool) > cluster.sync_wave(tool) => Fate::Deleted(
             "its sync wave is pruned before its cluster's, so commit deletionPolicy: Retain first",
         ),
         (Some(_), _) => Fate::Kept(format!("its cluster is removed with it, {caveat}")),
-        (None, Some(successor)) if entry.sync_wave() != successor.sync_wave() => Fate::Deleted(
+        (None, Some(successor)) if entry.sync_wave(tool) != successor.sync_wave(tool) => Fate::Deleted(
             "the renamed resource is in another sync wave, so commit deletionPolicy: Retain first",
         ),
         (None, Some(successor)) => Fate::Kept(format!("'{}' declares it, {caveat}", successor.id.name)),
@@ -305,7 +308,9 @@ fn topic_protection(fleet: &Fleet<'_>, entry: &Entry) -> Option<String> {
 fn schema_removal(fleets: Fleets<'_>, entry: &Entry, successor: Option<&Entry>) -> (Reason, &'static str) {
     let is_retained = entry.spec_text("deletionPolicy").is_none_or(|policy| policy == "Retain")
         || external::keeps(fleets, entry, Deletable::Schemas);
-    let is_handed_over = successor.is_some_and(|successor| successor.sync_wave() == entry.sync_wave());
+    let tool = fleets.new.tool;
+    let is_handed_over =
+        successor.is_some_and(|successor| successor.sync_wave(tool) == entry.sync_wave(tool));
 
     if is_retained || is_handed_over || entry.parent().is_some_and(|id| fleets.is_removed(&id)) {
         (Reason::Kept, "its resource is removed, and the subject is kept")

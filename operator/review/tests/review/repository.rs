@@ -65,7 +65,7 @@ impl Repository {
             &self.read(Role::Reviewed),
             &new.read(Role::Reviewed),
             &Manifests::default(),
-            Pruning::ManifestsOnly,
+            Pruning::ManifestsOnly.into(),
         )
     }
 

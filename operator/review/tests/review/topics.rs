@@ -120,8 +120,12 @@ fn an_unknown_cluster_makes_its_defaults_unknown() {
 
     let cluster =
         shop().only(&["main"]).set("main", "spec/config/log.retention.ms", "-1").read(Role::Context);
-    let plan =
-        compare(&old.read(Role::Reviewed), &new.read(Role::Reviewed), &cluster, Pruning::ManifestsOnly);
+    let plan = compare(
+        &old.read(Role::Reviewed),
+        &new.read(Role::Reviewed),
+        &cluster,
+        Pruning::ManifestsOnly.into(),
+    );
     assert_plan(&plan, &["data-loss …unlimited (default) -> 30 d"]);
 }
 
@@ -154,7 +158,7 @@ fn live_objects_bring_their_status_and_are_pruned_only_on_request() {
         &live.read(Role::Reviewed),
         &removed.read(Role::Reviewed),
         &Manifests::default(),
-        Pruning::All,
+        Pruning::All.into(),
     );
     assert_plan(&plan, &["data-loss"]);
 }

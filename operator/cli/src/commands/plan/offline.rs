@@ -55,7 +55,7 @@ pub(super) fn run(args: &Plan) -> CommandResult {
     note_default_namespace(namespace, &[&old, &new, &context]);
 
     let pruning = if options.prune { Pruning::All } else { Pruning::ManifestsOnly };
-    let plan = review::compare(&old, &new, &context, pruning);
+    let plan = review::compare(&old, &new, &context, pruning.into());
     let written = output::write(&match args.output {
         Format::Text => report::text(&plan),
         Format::Markdown => report::markdown(&plan),
