@@ -8,10 +8,13 @@ mod dry_run;
 mod list;
 mod manage;
 mod naming;
+mod pin;
 mod points;
+mod release;
 mod report;
-mod restore_topic;
+mod restore;
 mod status;
+mod unpin;
 mod verify;
 
 use clap::Subcommand;
@@ -35,12 +38,12 @@ pub enum Backups {
     Verify(verify::Verify),
     Copy(Box<copy::CopyPoints>),
     Create(create::Create),
-    Pin(manage::Pin),
-    Unpin(manage::Unpin),
+    Pin(pin::Pin),
+    Unpin(unpin::Unpin),
     Delete(delete::Delete),
-    Restore(Box<restore_topic::Restore>),
+    Restore(Box<restore::Restore>),
     DryRun(Box<dry_run::DryRun>),
-    Release(manage::Release),
+    Release(release::Release),
 }
 
 pub async fn run(env: Machine, command: Backups) -> CommandResult {
@@ -51,11 +54,11 @@ pub async fn run(env: Machine, command: Backups) -> CommandResult {
         Backups::Verify(args) => verify::run(args).await,
         Backups::Copy(args) => copy::run(env, *args).await,
         Backups::Create(args) => create::run(env, args).await,
-        Backups::Pin(args) => manage::pin(env, args).await,
-        Backups::Unpin(args) => manage::unpin(env, args).await,
+        Backups::Pin(args) => pin::run(env, args).await,
+        Backups::Unpin(args) => unpin::run(env, args).await,
         Backups::Delete(args) => delete::run(env, args).await,
-        Backups::Restore(args) => restore_topic::run(env, *args).await,
+        Backups::Restore(args) => restore::run(env, *args).await,
         Backups::DryRun(args) => dry_run::run(env, *args).await,
-        Backups::Release(args) => manage::release(env, args).await,
+        Backups::Release(args) => release::run(env, args).await,
     }
 }
