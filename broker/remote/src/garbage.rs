@@ -99,6 +99,18 @@ impl FolderListing {
 ///
 /// A manifest or page that is needed, but was not read, keeps every object that it could reference. So the caller cannot lose
 /// an object by skipping a step, and damage never spreads. Step 3 matters only if the listing lacks objects.
+///
+/// # A point in progress
+///
+/// Such a point references nothing yet, and still loses nothing. It will reference only two kinds of manifests:
+///
+/// - **Those of its predecessor,** the newest complete point. That one references them, so step 1 keeps them.
+/// - **Those written for it.** Their names contain the point's, and step 1 also keeps each listed manifest whose point
+///   is *undecided*: unfinished, or newer than the points that were read.
+///
+/// No manifest is written between the listing and the decision. This leader holds the partition's write lock, and the
+/// write of the head before any deletion makes that of a former leader fail. A later manifest is a copy of a later head,
+/// which references only what this sweep keeps, or newer objects.
 pub struct FolderSweep {
     folder: String,
     writer: Writer,

@@ -149,8 +149,12 @@ impl KeptPoints {
     /// Whether a point that was not read, or is not complete yet, may name a manifest.
     pub(crate) fn is_undecided(&self, manifest: &ManifestName, later_points: LaterPoints) -> bool {
         let point = Some(&manifest.point);
+
+        // A point that began after the points were read is newer than every complete one among them.
         let may_be_later = later_points == LaterPoints::Possible && point > self.newest_complete.as_ref();
-        may_be_later || point <= self.newest_unreadable.as_ref() || self.unfinished.contains(&manifest.point)
+        // An unreadable point may have inherited any older manifest from its predecessors.
+        let may_be_inherited = point <= self.newest_unreadable.as_ref();
+        may_be_later || may_be_inherited || self.unfinished.contains(&manifest.point)
     }
 }
 

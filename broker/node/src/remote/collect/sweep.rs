@@ -55,9 +55,9 @@ pub(crate) struct SweepState {
 struct SweepSchedule {
     /// The term for which the schedule was begun.
     term: Term,
-    /// In any case.
+    /// The time of the daily sweep, which runs even if nothing has changed.
     daily_at: Instant,
-    /// If points may have released objects.
+    /// The time of the next sweep if an expired point may have released objects.
     release_at: Instant,
     /// The last deletion of points that the partition was swept for.
     erased: Option<TimestampMs>,
