@@ -114,8 +114,8 @@ reasons! {
         RetentionShortened: "Records, tombstones or group offsets are deleted sooner.",
         CleanupPolicyChanged: "Retention or compaction starts to delete records.",
         TieringDisabled: "The records that are only in the bucket are deleted.",
-        DurabilityLowered: "Unclean elections are turned on, or `durability: Fsync` is turned off.",
-        BackupReduced: "A backup is turned off, keeps fewer points, or leaves out more topics.",
+        DurabilityLowered: "Acknowledged records can be lost: unclean elections, one replica or one in-sync replica, or fewer flushes.",
+        BackupReduced: "A backup is turned off, runs less often, keeps fewer points, or leaves out more topics.",
         FailedOver: "A link fails over without the records that it has not copied.",
         RecopyApproved: "A link may delete records on its target.",
         RecordsSkipped: "A link skips gaps, or a share group loses its dead-letter queue.",
@@ -124,13 +124,13 @@ reasons! {
         UserRevoked: "A user is removed, or loses its grant.",
         PermissionLost: "A user loses an ACL, or gets a DENY.",
         NotRevoked: "A user or an ACL leaves the manifests, but stays in an external cluster that allows no deletion.",
-        PermissionWidened: "A user gets a wildcard, a permission on the cluster or on other users, or loses a DENY.",
+        PermissionWidened: "A user gets a wildcard or a permission on the cluster or on other users; an ACL extends to more names or hosts, or to deleting and altering; or a DENY is removed.",
         CredentialsChanged: "A password or certificate stops being valid.",
         ListenerRemoved: "A listener or the schema registry is removed.",
         AuthenticationChanged: "TLS or the way to log in changes.",
         AuthorizationChanged: "Authorization is turned on or off, or the super users change.",
         AuditReduced: "The audit log loses a class of events, or leaves out another principal.",
-        GrantChanged: "A namespace's grant is removed or narrowed, or it gets one for all topics or for links.",
+        GrantChanged: "A namespace's grant is added, widened, narrowed or removed.",
         NetworkAccessChanged: "A NetworkPolicy, an exposure or a source range changes.",
     }
     Irreversible {
@@ -149,7 +149,8 @@ reasons! {
         AddressesChanged: "Clients need another address or route.",
         FeatureLowered: "A feature level is lowered.",
         RiskIntroduced: "An existing topic gets a setting that the operator warns of.",
-        ProtectionRemoved: "A guard is removed, such as `deletionPolicy: Retain`, an annotation against pruning, a policy, or the mode `Observe` of an external cluster.",
+        ProtectionRemoved: "A guard is removed, such as `deletionPolicy: Retain`, an annotation against pruning, a policy or a part of its reach, or the mode `Observe` of an external cluster.",
+        LimitLowered: "Clients may be refused or throttled, as by a lower size limit or quota.",
         Stopped: "A cluster, link, connector or group of workers stops, or copies less.",
     }
     Unknown {

@@ -2,7 +2,7 @@
 
 pub(crate) mod admission;
 mod clusters;
-mod configs;
+pub(crate) mod configs;
 mod external;
 pub(crate) mod schemas;
 mod topics;
@@ -139,23 +139,65 @@ pub(crate) fn unknown_references<'a>(
     let mut seen = BTreeSet::new();
     for entry in entries {
         for (field, id) in entry.references() {
-            if fleet.resolve(&id).is_some()
-                || !seen.insert(id.clone())
-                || alternative(fleet, entry, &id).is_some()
-            {
+            if seen.contains(&id) {
                 continue;
             }
 
-            let message = format!(
-                "{} '{id}' is not in the input, so nothing was checked against it: add it with --with",
-                id.kind.name()
-            );
+            let (reason, message) = match fleet.resolve(&id) {
+                Some(found) => match unusable_part(found) {
+                    Some(message) => (crate::Reason::UnresolvedValue, message),
+                    None => continue,
+                },
+                None if alternative(fleet, entry, &id).is_some() => continue,
+                None => {
+                    let message = format!(
+                        "{} '{id}' is not in the input, so nothing was checked against it: add it with --with",
+                        id.kind.name()
+                    );
+                    (crate::Reason::ResourceMissing, message)
+                }
+            };
+
+            seen.insert(id);
             let mut findings = Findings::new(entry);
-            findings.unknown(crate::Reason::ResourceMissing, &field, message);
+            findings.unknown(reason, &field, message);
             all.extend(findings.list);
         }
     }
     all
+}
+
+/// Why other resources cannot be fully checked against a cluster or a `KafkaConnect`, if they cannot.
+fn unusable_part(parent: &Entry) -> Option<String> {
+    /// The fields of a cluster that no check of another resource reads.
+    const UNREAD: [&str; 6] = [".storage.", ".resources.", ".template.", ".image", ".advertised.", ".port"];
+
+    let name = format!("{} '{}'", parent.id.kind.name(), parent.id);
+    let at = |path: &str| {
+        let FileError { file, line, .. } = parent.place.error_at(path, "");
+        format!("{file}:{line}")
+    };
+
+    if parent.resource.is_none() {
+        let place = parent.errors.first().map_or_else(|| at("spec"), ToString::to_string);
+        return Some(format!(
+            "{name} cannot be read ({place}), so nothing was checked against it: correct it"
+        ));
+    }
+
+    // A reviewed resource reports its own errors and variables. One from `--with` has no findings.
+    if parent.role == Role::Reviewed {
+        return None;
+    }
+    if let Some(error) = parent.errors.first() {
+        return Some(format!("{name} has an error ({error}), so checks against it may be wrong: correct it"));
+    }
+    let path = parent.unresolved.iter().find(|path| !UNREAD.iter().any(|part| path.contains(part)))?;
+    Some(format!(
+        "{path} of {name} has a ${{VARIABLE}} or is encrypted ({}), so nothing was checked against that field: \
+         substitute it first",
+        at(path)
+    ))
 }
 
 /// Reports a reference to a missing resource as a mistake, if the input has another resource that

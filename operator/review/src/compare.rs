@@ -9,18 +9,23 @@
 
 mod access;
 mod clusters;
+mod copies;
 mod external;
 mod fields;
+pub(crate) mod labels;
+mod limits;
 mod lines;
+mod protection;
 mod pruning;
-mod retention;
+pub(crate) mod retention;
 mod rules;
 mod schemas;
+mod secrets;
 mod topics;
-mod users;
+pub(crate) mod users;
 mod workers;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use api::AnyResource;
 
@@ -33,9 +38,9 @@ pub use pruning::Pruning;
 
 /// Something before and after the change.
 #[derive(Clone, Copy)]
-struct Pair<T> {
-    old: T,
-    new: T,
+pub(crate) struct Pair<T> {
+    pub(crate) old: T,
+    pub(crate) new: T,
 }
 
 type Fleets<'a> = Pair<&'a Fleet<'a>>;
@@ -87,6 +92,7 @@ pub(crate) fn compare(
         plan.changes.extend(changes);
     }
     plan.changes.extend(fleets.old.entries.values().filter_map(|entry| pruning::lost_guard(fleets, entry)));
+    plan.changes.extend(copies::ended(fleets));
     for finding in check::unknown_references(fleets.new, touched.into_iter()) {
         plan.changes.push(from_finding(fleets.new.entries[&finding.id], &finding));
     }
@@ -106,6 +112,7 @@ pub(crate) fn compare(
     );
 
     // The worst lines come first, because a report that is too long drops its last ones.
+    labels::fold(&mut plan.changes);
     plan.changes.sort_by_key(|change| change.class);
     plan
 }
@@ -125,7 +132,8 @@ fn for_resource(fleets: Fleets<'_>, entry: &Entry, findings: Pair<&[Finding]>) -
     let mut lines = Lines::new(predecessor, entry);
     let is_touched = lines.has_changed_fields()
         || predecessor.is_none_or(|old| {
-            old.id != entry.id || (entry.resource.is_none() && old.object["spec"] != entry.object["spec"])
+            let has_hidden_fields = entry.resource.is_none() || !entry.unresolved.is_empty();
+            old.id != entry.id || (has_hidden_fields && old.object["spec"] != entry.object["spec"])
         });
 
     for finding in findings.new {
@@ -139,6 +147,7 @@ fn for_resource(fleets: Fleets<'_>, entry: &Entry, findings: Pair<&[Finding]>) -
             Severity::Warning => {
                 is_new && (predecessor.is_none() || finding.reason != plan::Reason::RiskySettings.as_str())
             }
+            Severity::Unknown if is_same_variable(predecessor, entry, finding) => false,
             Severity::Unknown => is_new || is_touched || finding.reason == Reason::UnresolvedValue.name(),
         };
         if is_shown {
@@ -158,7 +167,33 @@ fn for_resource(fleets: Fleets<'_>, entry: &Entry, findings: Pair<&[Finding]>) -
         changes.iter_mut().for_each(external::mark_observed);
     }
     changes.extend(pruning::forced_replacement(fleets, entry, &changes));
+    changes.extend(not_reviewed(predecessor, entry, &changes));
     changes
+}
+
+/// Whether a finding is about a variable that both sides have at that place. Its value is taken to stay as it is.
+fn is_same_variable(predecessor: Option<&Entry>, entry: &Entry, finding: &Finding) -> bool {
+    let (Some(old), Some(path)) = (predecessor, &finding.at_line.field) else { return false };
+    let texts = Pair { old, new: entry }.and_then(|entry| entry.unresolved_text(path));
+    finding.reason == Reason::UnresolvedValue.name() && texts.is_some_and(|texts| !texts.differs())
+}
+
+/// The line that fails a job if a changed part of a resource could not be compared. `changes` are its other lines.
+fn not_reviewed(predecessor: Option<&Entry>, entry: &Entry, changes: &[Change]) -> Option<Change> {
+    // A new resource replaces no value. A line without a field is only about restarts.
+    let is_uncompared = |change: &&Change| {
+        let matters = predecessor.is_some() || entry.resource.is_none();
+        matters && change.reason == Reason::UnresolvedValue.name() && !change.field.is_empty()
+    };
+    let first = changes.iter().find(is_uncompared)?;
+
+    let reason = Reason::NotReviewed;
+    let message =
+        "could not be compared in full: substitute its variables, or compare the manifests yourself";
+    Some(Change {
+        line: first.line,
+        ..Change::new(entry, reason.class(), reason.name(), "", message.to_owned())
+    })
 }
 
 fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
@@ -185,9 +220,13 @@ fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
     };
 
     if entries.old.id == entries.new.id {
+        let comparable = clusters::without_placeholder_changes(entries);
+        let new = comparable.as_ref().unwrap_or(resources.new);
         let mut violations =
-            resources.new.transition_violations_with_status(resources.old, entries.old.stored_status());
-        violations.retain(|violation| !entries.new.unresolved.contains(&violation.path));
+            new.transition_violations_with_status(resources.old, entries.old.stored_status());
+        let rests_on_placeholder =
+            |path: &String| entries.old.unresolved.contains(path) || entries.new.unresolved.contains(path);
+        violations.retain(|violation| !rests_on_placeholder(&violation.path));
         if external::is_move(fleets, entries) {
             violations.retain(|violation| !external::CLUSTER_FIELDS.contains(&violation.path.as_str()));
             external::add_move(fleets, entries, lines);
@@ -257,23 +296,23 @@ fn by_resource(findings: Vec<Finding>) -> BTreeMap<Id, Vec<Finding>> {
 }
 
 impl<T> Pair<T> {
-    fn map<U>(self, convert: impl Fn(T) -> U) -> Pair<U> {
+    pub(crate) fn map<U>(self, convert: impl Fn(T) -> U) -> Pair<U> {
         Pair { old: convert(self.old), new: convert(self.new) }
     }
 
-    fn and_then<U>(self, convert: impl Fn(T) -> Option<U>) -> Option<Pair<U>> {
+    pub(crate) fn and_then<U>(self, convert: impl Fn(T) -> Option<U>) -> Option<Pair<U>> {
         Some(Pair { old: convert(self.old)?, new: convert(self.new)? })
     }
 
-    fn zip<U>(self, other: Pair<U>) -> Pair<(T, U)> {
+    pub(crate) fn zip<U>(self, other: Pair<U>) -> Pair<(T, U)> {
         Pair { old: (self.old, other.old), new: (self.new, other.new) }
     }
 
-    fn as_ref(&self) -> Pair<&T> {
+    pub(crate) fn as_ref(&self) -> Pair<&T> {
         Pair { old: &self.old, new: &self.new }
     }
 
-    fn differs(&self) -> bool
+    pub(crate) fn differs(&self) -> bool
     where
         T: PartialEq,
     {
@@ -285,22 +324,5 @@ impl Fleets<'_> {
     /// Whether the object with this id, or the one that this reference resolved to, is removed.
     fn is_removed(&self, id: &Id) -> bool {
         self.old.resolve(id).is_some_and(|old| self.new.get(&old.id).is_none())
-    }
-
-    /// The Secrets among `names`, in the namespace of `reader`, that are removed or whose contents
-    /// differ between the sides.
-    fn changed_secrets<'a>(
-        &self,
-        reader: &Entry,
-        names: impl IntoIterator<Item = &'a String>,
-    ) -> BTreeSet<&'a String> {
-        let has_changed = |name: &&String| {
-            let id = reader.neighbour(Kind::Secret, name);
-            let contents = self.and_then(|fleet| {
-                fleet.get(&id).map(|secret| [&secret.object["data"], &secret.object["stringData"]])
-            });
-            self.is_removed(&id) || contents.is_some_and(|contents| contents.differs())
-        };
-        names.into_iter().filter(has_changed).collect()
     }
 }

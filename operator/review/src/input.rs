@@ -4,7 +4,7 @@
 mod tools;
 mod variables;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use api::{AnyResource, FileError, ManifestFile, Place};
@@ -75,6 +75,7 @@ pub(crate) struct Entry {
     pub(crate) errors: Vec<FileError>,
     /// The paths of the values that a tool has yet to substitute or decrypt.
     pub(crate) unresolved: BTreeSet<String>,
+    unresolved_texts: BTreeMap<String, String>,
 }
 
 impl Manifests {
@@ -160,10 +161,19 @@ impl Entry {
         };
 
         let id = Id::new(kind, namespace, name);
-        let mut entry =
-            Self { id, role, place, object, resource: None, errors: Vec::new(), unresolved: BTreeSet::new() };
+        let mut entry = Self {
+            id,
+            role,
+            place,
+            object,
+            resource: None,
+            errors: Vec::new(),
+            unresolved: BTreeSet::new(),
+            unresolved_texts: BTreeMap::new(),
+        };
         if kind.is_ottlas() {
-            entry.unresolved = variables::unresolved_paths(kind, &entry.object);
+            entry.unresolved_texts = variables::unresolved_values(kind, &entry.object);
+            entry.unresolved = entry.unresolved_texts.keys().cloned().collect();
         }
         if let Some(reading) = reading {
             let reading = variables::read_around(&entry.place, &entry.unresolved, reading);
@@ -255,6 +265,17 @@ impl Entry {
     /// cluster's default may have changed since the topic was created.
     pub(crate) fn has_count(&self, field: &str) -> bool {
         self.object["spec"][field].is_number() || self.object["status"][field].is_number()
+    }
+
+    /// Whether the number of a pool's nodes is only a placeholder.
+    pub(crate) fn has_unresolved_node_count(&self) -> bool {
+        let is_count = |path: &String| path.starts_with("spec.pools[") && path.ends_with("].replicas");
+        self.unresolved.iter().any(is_count)
+    }
+
+    /// The text of an unresolved value, such as `${DISK_SIZE}`.
+    pub(crate) fn unresolved_text(&self, path: &str) -> Option<&str> {
+        self.unresolved_texts.get(path).map(String::as_str)
     }
 
     /// Whether a value at or below `path` is unresolved.

@@ -1,11 +1,14 @@
 //! Reads a file to its end whatever is wrong with it, so that one run of `ottla check` reports every error.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+use serde_json::Value;
 
 use super::objects::{self, Type};
 use super::{FileError, ManifestFile, Place, resource};
 use crate::AnyResource;
+use crate::yaml::Content;
 use crate::yaml::{self, LIMITS, Node};
 
 /// What could be read of a file.
@@ -73,5 +76,15 @@ impl Place {
     /// The object without the fields at these paths.
     pub fn without(&self, paths: &BTreeSet<String>) -> Place {
         Place { file: Arc::clone(&self.file), node: self.node.without("", &|path| paths.contains(path)) }
+    }
+
+    /// The object with other values at some paths. Only texts and numbers replace a value, which keeps its line.
+    pub fn with_values(&self, values: &BTreeMap<String, Value>) -> Place {
+        let replacement = |path: &str| match values.get(path)? {
+            Value::String(text) => Some(Content::String(text.as_str().into())),
+            Value::Number(number) => Some(Content::Number(number.clone())),
+            _ => None,
+        };
+        Place { file: Arc::clone(&self.file), node: self.node.with_scalars("", &replacement) }
     }
 }

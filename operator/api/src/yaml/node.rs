@@ -105,6 +105,27 @@ impl Node {
         Node { line: self.line, content }
     }
 
+    /// The value with the scalars that `replacement` has for some paths. `path` is the value's own.
+    pub(crate) fn with_scalars(&self, path: &str, replacement: &dyn Fn(&str) -> Option<Content>) -> Node {
+        let content = replacement(path).unwrap_or_else(|| match &self.content {
+            Content::Sequence(items) => {
+                let replace = |(index, item): (usize, &Node)| {
+                    item.with_scalars(&format!("{path}[{index}]"), replacement)
+                };
+                Content::Sequence(items.iter().enumerate().map(replace).collect())
+            }
+            Content::Mapping(entries) => {
+                let replace = |entry: &Entry| Entry {
+                    value: entry.value.with_scalars(&field_path(path, &entry.key), replacement),
+                    ..entry.clone()
+                };
+                Content::Mapping(entries.iter().map(replace).collect())
+            }
+            scalar => scalar.clone(),
+        });
+        Node { line: self.line, content }
+    }
+
     /// The child that `path` starts with, its line, and the rest of the path.
     fn step<'a>(&self, path: &'a str) -> Option<(&Node, u64, &'a str)> {
         if let Content::Sequence(items) = &self.content {

@@ -100,7 +100,7 @@ fn check_queue(fleet: &Fleet<'_>, cluster: &OwnCluster<'_>, topic: String, findi
     }
 }
 
-fn unknown(kind: &str, name: &str, mut known: impl Iterator<Item = &'static ConfigKey>) -> String {
+pub(crate) fn unknown(kind: &str, name: &str, mut known: impl Iterator<Item = &'static ConfigKey>) -> String {
     let is_meant = |key: &&ConfigKey| {
         let is_typo =
             key.name.len().abs_diff(name.len()) <= 2 && strsim::damerau_levenshtein(key.name, name) <= 2;

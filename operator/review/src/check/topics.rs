@@ -29,7 +29,10 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
         .stalls(resource.spec.restore.as_ref().and_then(|restore| resource.restore_denial(restore, grants)));
 
     let resize = resource.spec.replicas.map(|to| Change::Resize { from: None, to });
-    findings.violations(Reason::KafkaRefuses, resize.and_then(|resize| resize.refusal(grants.broker_count)));
+    if !cluster.entry.has_unresolved_node_count() {
+        let refusal = resize.and_then(|resize| resize.refusal(grants.broker_count));
+        findings.violations(Reason::KafkaRefuses, refusal);
+    }
 
     if let Some(refusal) = grants.tiering.refusal(&topic, &resource.spec.cluster) {
         findings.error(refusal.reason, "spec.config.remote.storage.enable", refusal.message);

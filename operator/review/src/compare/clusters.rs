@@ -13,11 +13,11 @@ use plan::objects::labels::RESTART;
 use plan::objects::verdict::Verdict;
 
 use super::retention::{self, Effective};
-use super::{Fleets, Lines, Pair, access};
+use super::{Fleets, Lines, Pair, access, limits, protection};
 use crate::brokers::Configs;
 use crate::check::admission;
 use crate::fleet::{Cluster, OwnCluster};
-use crate::input::Kind;
+use crate::input::{Entry, Kind};
 use crate::report::{config_value, listed};
 use crate::{Backup, Reason};
 
@@ -65,19 +65,27 @@ pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
 
     access::update(fleets, clusters, lines);
     add_pools(clusters, lines);
-    add_missing_brokers(fleets, clusters, lines);
+    if !clusters.old.entry.has_unresolved_node_count() && !clusters.new.entry.has_unresolved_node_count() {
+        add_missing_brokers(fleets, clusters, lines);
+    }
     add_features(clusters, lines);
     add_defaults(fleets, clusters, lines);
     add_backup(clusters, lines);
     add_retention_holds(fleets, clusters, lines);
     add_existing_violations(fleets, clusters.map(|cluster| &**cluster), lines);
+    protection::add_narrowed_policies(fleets, clusters.map(|cluster| &**cluster), lines);
 
     let is_valid = clusters.map(|cluster| {
         AnyResource::KafkaCluster(cluster.resource.clone()).violations().is_empty()
             && spec_problem(cluster.resource).is_none()
     });
     if is_valid.old && is_valid.new {
-        add_forecast(clusters, &forecast(running(clusters), clusters.new.resource), lines);
+        let comparable = without_placeholder_changes(clusters.map(|cluster| cluster.entry));
+        let desired = match &comparable {
+            Some(AnyResource::KafkaCluster(cluster)) => cluster,
+            _ => clusters.new.resource,
+        };
+        add_forecast(clusters, &forecast(running(clusters), desired), lines);
     } else if !lines.is_refused() {
         lines.add(
             Reason::UnresolvedValue,
@@ -85,6 +93,40 @@ pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
             "one side is not a valid spec, so it is not known which pods restart",
         );
     }
+}
+
+/// The new cluster, with the old value wherever a pool has a placeholder on either side. Otherwise a volume would seem
+/// to shrink to its placeholder. `None` if that changes nothing, as for other kinds.
+pub(super) fn without_placeholder_changes(entries: Pair<&Entry>) -> Option<AnyResource> {
+    let Pair { old: AnyResource::KafkaCluster(old), new: AnyResource::KafkaCluster(new) } =
+        entries.and_then(|entry| entry.resource.as_ref())?
+    else {
+        return None;
+    };
+    if entries.old.unresolved.is_empty() && entries.new.unresolved.is_empty() {
+        return None;
+    }
+
+    let mut cluster = new.clone();
+    for (new_index, pool) in cluster.spec.pools.iter_mut().enumerate() {
+        let Some(old_index) = old.spec.pools.iter().position(|old| old.name == pool.name) else { continue };
+        let is_placeholder = |field: &str| {
+            entries.old.is_unresolved(&format!("spec.pools[{old_index}].{field}"))
+                || entries.new.is_unresolved(&format!("spec.pools[{new_index}].{field}"))
+        };
+
+        let old_pool = &old.spec.pools[old_index];
+        if is_placeholder("storage.size") {
+            pool.storage.size = old_pool.storage.size.clone();
+        }
+        if is_placeholder("replicas") {
+            pool.replicas = old_pool.replicas;
+        }
+        if is_placeholder("firstNodeId") {
+            pool.first_node_id = old_pool.first_node_id;
+        }
+    }
+    Some(AnyResource::KafkaCluster(cluster))
 }
 
 fn add_secrets(fleets: Fleets<'_>, cluster: &OwnCluster<'_>, lines: &mut Lines<'_>) {
@@ -211,10 +253,17 @@ fn node_ids(pool: &Pool) -> impl Iterator<Item = i32> {
 
 fn add_pools(clusters: Clusters<'_>, lines: &mut Lines<'_>) {
     let spec = &clusters.new.resource.spec;
+    let has_placeholder = |cluster: &OwnCluster<'_>, name: &str| {
+        let index = cluster.resource.spec.pools.iter().position(|pool| pool.name == name);
+        index.is_some_and(|index| cluster.entry.is_unresolved(&format!("spec.pools[{index}].replicas")))
+    };
+
     for old in &clusters.old.resource.spec.pools {
         let name = &old.name;
         let kept = spec.pools.iter().find(|new| new.name == *name).map_or(0, |new| new.replicas);
-        if kept >= old.replicas {
+        let is_unknown =
+            kept > 0 && (has_placeholder(clusters.old, name) || has_placeholder(clusters.new, name));
+        if kept >= old.replicas || is_unknown {
             continue;
         }
 
@@ -328,12 +377,13 @@ fn add_defaults(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut Lines<'_
     let backup = retention::backup(fleets, Some(clusters.new.entry.id.clone()), None);
 
     let no_configs = Configs::new();
-    for loss in
-        retention::losses(clusters.map(|cluster| Effective { own: &no_configs, brokers: &cluster.brokers }))
-    {
-        let broker_keys = topic_key(loss.key).map_or(&[][..], |key| key.synonyms);
-        let mut fields = broker_keys.iter().map(|(key, _)| format!("spec.config.{key}"));
-        let field = fields.find(|field| lines.is_unexplained(field)).unwrap_or_default();
+    let defaults = clusters.map(|cluster| Effective { own: &no_configs, brokers: &cluster.brokers });
+    for (reason, key, message) in limits::changes(defaults) {
+        let field = default_field(key, lines);
+        lines.add(reason, &field, format!("{message}, in every topic without its own value"));
+    }
+    for loss in retention::losses(defaults) {
+        let field = default_field(loss.key, lines);
         lines.add_loss(
             loss.reason,
             &field,
@@ -344,6 +394,20 @@ fn add_defaults(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut Lines<'_
 
     let effect = "the offsets of idle groups expire sooner";
     add_if_lowered(clusters, "offsets.retention.minutes", Reason::RetentionShortened, effect, backup, lines);
+
+    let effect = "the coordinators' state can be acknowledged while fewer brokers have it";
+    for key in ["transaction.state.log.min.isr", "share.coordinator.state.topic.min.isr"] {
+        if lines.is_unexplained(&format!("spec.config.{key}")) {
+            add_if_lowered(clusters, key, Reason::DurabilityLowered, effect, Backup::NotCovered, lines);
+        }
+    }
+}
+
+/// The changed field that sets the default of a topic's key; empty if the default follows from something else.
+fn default_field(key: &str, lines: &Lines<'_>) -> String {
+    let broker_keys = topic_key(key).map_or(&[][..], |key| key.synonyms);
+    let mut fields = broker_keys.iter().map(|(key, _)| format!("spec.config.{key}"));
+    fields.find(|field| lines.is_unexplained(field)).unwrap_or_default()
 }
 
 fn add_backup(clusters: Clusters<'_>, lines: &mut Lines<'_>) {
@@ -355,6 +419,17 @@ fn add_backup(clusters: Clusters<'_>, lines: &mut Lines<'_>) {
     }
     if !configs.old.has_backup() {
         return;
+    }
+
+    // The field `backup` has a rule of its own, but a feature level or a removed bucket ends a backup too.
+    if !configs.new.has_backup() && !lines.is_unexplained("spec.remoteStorage.backup") {
+        lines.add(Reason::BackupReduced, "", "the backup ends: no recovery point is written any more");
+    }
+
+    let no_configs = Configs::new();
+    let defaults = clusters.map(|cluster| Effective { own: &no_configs, brokers: &cluster.brokers });
+    if let Some(message) = retention::rarer_backup(defaults) {
+        lines.add(Reason::BackupReduced, &format!("spec.config.{}", retention::UPLOAD_INTERVAL), message);
     }
 
     let periods = [

@@ -3,7 +3,7 @@
 use api::{Deletable, ExternalMode, KafkaExternalClusterSpec};
 use plan::objects::verdict::Verdict;
 
-use super::{Fleets, Lines, Pair, clusters};
+use super::{Fleets, Lines, Pair, clusters, protection};
 use crate::input::{Entry, Kind};
 use crate::report::listed;
 use crate::{Change, Class, Reason};
@@ -32,6 +32,7 @@ pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
         return;
     };
     clusters::add_existing_violations(fleets, clusters, lines);
+    protection::add_narrowed_policies(fleets, clusters, lines);
 
     // These two kinds of deletion begin as soon as they are allowed, without a change of any other
     // resource.
@@ -51,7 +52,7 @@ pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     }
 
     let secrets = specs.new.secret_refs();
-    for name in fleets.changed_secrets(lines.entry, secrets.iter().map(|(_, source)| &source.name)) {
+    for name in fleets.changed_secret_keys(lines.entry, secrets.iter().map(|(_, source)| source)) {
         lines.add(
             Reason::CredentialsChanged,
             "",

@@ -112,7 +112,7 @@ impl<'a> Lines<'a> {
 
         for field in std::mem::take(&mut self.unexplained) {
             let rule = rules::find(kind, &field);
-            if rule.reason == Reason::Changed
+            if matches!(rule.reason, Reason::Changed | Reason::NoRule)
                 && refused_fields.iter().any(|refused| field.path.is_within(refused))
             {
                 continue;

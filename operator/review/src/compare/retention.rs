@@ -14,25 +14,30 @@ use crate::{Backup, Reason};
 
 /// The config key for how long every recovery point is kept.
 pub(super) const DELETE_DELAY: &str = "ottla.remote.delete.delay.ms";
+/// The interval of uploads, and so of recovery points.
+pub(super) const UPLOAD_INTERVAL: &str = "ottla.remote.upload.interval.ms";
 
 const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
+const MIN_ISR: &str = "min.insync.replicas";
+/// The keys that bound what a replica has acknowledged and not yet written to its disk.
+const FLUSH_KEYS: [&str; 2] = ["flush.messages", "flush.ms"];
 
 /// The configs of a topic, and the defaults behind them.
 #[derive(Clone, Copy)]
-pub(super) struct Effective<'a> {
-    pub(super) own: &'a Configs,
-    pub(super) brokers: &'a Brokers,
+pub(crate) struct Effective<'a> {
+    pub(crate) own: &'a Configs,
+    pub(crate) brokers: &'a Brokers,
 }
 
 /// A config change that loses records.
-pub(super) struct Loss {
-    pub(super) reason: Reason,
-    pub(super) key: &'static str,
+pub(crate) struct Loss {
+    pub(crate) reason: Reason,
+    pub(crate) key: &'static str,
     /// The text of the line, such as `retention.ms 30 d -> 1 h: older records are deleted`.
-    pub(super) message: String,
+    pub(crate) message: String,
 }
 
-pub(super) fn losses(topics: Pair<Effective<'_>>) -> Vec<Loss> {
+pub(crate) fn losses(topics: Pair<Effective<'_>>) -> Vec<Loss> {
     let mut losses = Vec::new();
     let mut add = |reason, key, effect: &str| {
         let values = topics.map(|topic| topic.printed(key));
@@ -55,7 +60,31 @@ pub(super) fn losses(topics: Pair<Effective<'_>>) -> Vec<Loss> {
     if is_unclean.new && !is_unclean.old {
         add(Reason::DurabilityLowered, UNCLEAN_ELECTION, "an election can lose acknowledged records");
     }
+
+    // From 3 to 2 is what the operator advises for three replicas, and keeps the guarantee.
+    let min_isr = topics.and_then(|topic| topic.number(MIN_ISR));
+    if min_isr.is_some_and(|counts| counts.old > 1 && counts.new <= 1) {
+        add(Reason::DurabilityLowered, MIN_ISR, "a record can be acknowledged while only one broker has it");
+    }
+
+    for key in FLUSH_KEYS {
+        if topics.and_then(|topic| topic.number(key)).is_some_and(|limits| limits.new > limits.old) {
+            add(
+                Reason::DurabilityLowered,
+                key,
+                "more acknowledged records are lost if all replicas lose power",
+            );
+        }
+    }
     losses
+}
+
+/// The message about a longer interval between uploads, for topics that a backup covers.
+pub(super) fn rarer_backup(topics: Pair<Effective<'_>>) -> Option<String> {
+    let intervals = topics.and_then(|topic| topic.number(UPLOAD_INTERVAL))?;
+    let Pair { old, new } = topics.map(|topic| topic.printed(UPLOAD_INTERVAL));
+    (intervals.new > intervals.old)
+        .then(|| format!("{UPLOAD_INTERVAL} {old} -> {new}: a restore lacks more of the newest records"))
 }
 
 fn reason(cause: Cause) -> Reason {
@@ -69,9 +98,9 @@ fn reason(cause: Cause) -> Reason {
 }
 
 /// The keys whose change can be a loss, and whose default a cluster can set.
-pub(super) fn keys() -> BTreeSet<&'static str> {
+pub(crate) fn keys() -> BTreeSet<&'static str> {
     let causes = Cause::ALL.into_iter().filter(|cause| *cause != Cause::Untiering);
-    causes.map(Cause::key).chain([UNCLEAN_ELECTION]).collect()
+    causes.map(Cause::key).chain([UNCLEAN_ELECTION, MIN_ISR]).collect()
 }
 
 /// Whether a topic, or with `None` the cluster, is in the backup both before and after the change.
@@ -108,11 +137,15 @@ impl Loss {
 }
 
 impl Effective<'_> {
-    fn value(&self, key: &str) -> String {
+    pub(crate) fn number(&self, key: &str) -> Option<i64> {
+        self.value(key).parse().ok()
+    }
+
+    pub(crate) fn value(&self, key: &str) -> String {
         self.brokers.topic_value(key, self.own).unwrap_or_default().trim().to_owned()
     }
 
-    fn printed(&self, key: &str) -> String {
+    pub(crate) fn printed(&self, key: &str) -> String {
         let source = if self.own.contains_key(key) { "" } else { " (default)" };
         format!("{}{source}", config_value(key, &self.value(key)))
     }

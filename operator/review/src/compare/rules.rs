@@ -1,5 +1,8 @@
 //! What the change of a field means by itself, if no other line explains it.
 //!
+//! `safe` must be earned: no rule covers all of a spec's pools, listeners or configs, so a new field or an unlisted key
+//! is `NoRule` until someone has decided what it means.
+//!
 //! The first rule that matches applies, and covers the fields below its own. No rule says that a node or a worker restarts:
 //! the operator's code decides that.
 
@@ -32,6 +35,14 @@ enum When {
     AddedAs(&'static str),
     GainsItem,
     LosesItem,
+    /// A number becomes smaller, or an upper limit is added.
+    Lowered,
+    /// A number becomes larger.
+    Raised,
+    /// A lower limit is added or raised.
+    Tightened,
+    /// An item of a list is added or removed as a whole.
+    WholeItem,
 }
 
 pub(super) fn find(kind: Kind, change: &FieldChange) -> &'static Rule {
@@ -71,6 +82,7 @@ impl When {
         let has = |list: &Value, item: &Value| list.as_array().is_some_and(|items| items.contains(item));
         let exceeds =
             |list: &Value, other: &Value| list.as_array().into_iter().flatten().any(|item| !has(other, item));
+        let number = |value: &Value| api::thousandths(&text(value));
 
         match self {
             Always => true,
@@ -81,6 +93,10 @@ impl When {
             AddedAs(state) => new["state"] == state,
             GainsItem => exceeds(new, old),
             LosesItem => exceeds(old, new),
+            Lowered => number(new).is_some_and(|new| number(old).is_none_or(|old| new < old)),
+            Raised => number(old).zip(number(new)).is_some_and(|(old, new)| new > old),
+            Tightened => old.is_null() || Raised.applies(old, new),
+            WholeItem => old.is_object() || new.is_object(),
         }
     }
 }
@@ -94,7 +110,16 @@ const fn plain(fields: &'static [&'static str]) -> Rule {
     rule(fields, Always, Changed, "")
 }
 
+const ALLOWS_MORE: &str = "the policy allows values that it has refused";
+
 const COMMON: &[Rule] = &[
+    plain(&[
+        "metadata.annotations.ottla.dev/backup",
+        "metadata.annotations.ottla.dev/preview",
+        "metadata.annotations.ottla.dev/renew-certificates",
+        "metadata.annotations.ottla.dev/restart",
+    ]),
+    rule(&["metadata.annotations.ottla"], Set, DependsOnLiveState, "the operator acts on that annotation"),
     rule(
         &["deletionPolicy"],
         Becomes("Delete"),
@@ -289,7 +314,13 @@ const CLUSTER: &[Rule] = &[
         GrantChanged,
         "the namespace's links may use more of the cluster's topics",
     ),
-    plain(&["userNamespaces[].maxUsers", "userNamespaces[].maxQuotas"]),
+    plain(&["userNamespaces[].maxUsers", "userNamespaces[].maxQuotas", "userNamespaces[].allowRestores"]),
+    rule(
+        &["userNamespaces"],
+        Set,
+        GrantChanged,
+        "the namespace may declare those topics, and give its users ACLs on them",
+    ),
     rule(
         &["userNamespaces", "mirrorNamespaces"],
         Removed,
@@ -323,8 +354,18 @@ const CLUSTER: &[Rule] = &[
     ),
     rule(&["topicPolicies[].allowDeletion"], Becomes("true"), ProtectionRemoved, "its topics can be deleted"),
     rule(&["topicPolicies[].action"], Becomes("Warn"), ProtectionRemoved, "the policy refuses nothing"),
+    // `protection` has explained those that reach fewer topics.
     plain(&["topicPolicies[].prefixes", "topicPolicies[].exceptPattern"]),
     rule(&["topicPolicies"], Removed, ProtectionRemoved, "that rule no longer holds"),
+    rule(&["topicPolicies[].replicas.min", "topicPolicies[].config[].min"], Tightened, Changed, ""),
+    rule(
+        &["topicPolicies[].replicas.min", "topicPolicies[].config[].min"],
+        Always,
+        ProtectionRemoved,
+        ALLOWS_MORE,
+    ),
+    rule(&["topicPolicies[].config[].max"], Raised, ProtectionRemoved, ALLOWS_MORE),
+    rule(&["topicPolicies[].config[].oneOf"], GainsItem, ProtectionRemoved, ALLOWS_MORE),
     rule(&["paused"], Becomes("true"), Changed, "other changes wait"),
     rule(&["paused"], Always, DependsOnLiveState, "the changes in status.plan begin"),
     rule(&["changes.mode"], Becomes("Automatic"), DependsOnLiveState, "the changes in status.plan begin"),
@@ -341,27 +382,164 @@ const CLUSTER: &[Rule] = &[
         "the PVCs are resized if their StorageClass allows it, and cannot shrink",
     ),
     rule(&["restore"], Always, Changed, "only a new cluster is restored"),
+    rule(&["config.delete.topic.enable"], Was("false"), ProtectionRemoved, "topics can be deleted"),
+    rule(
+        &["config.auto.create.topics.enable"],
+        Becomes("false"),
+        LimitLowered,
+        "a client's first request no longer creates its topic",
+    ),
+    rule(
+        &[
+            "config.max.connections",
+            "config.max.connection.creation.rate",
+            "config.group.max.size",
+            "config.group.consumer.max.size",
+            "config.group.share.max.size",
+            "config.group.streams.max.size",
+            "config.transaction.max.timeout.ms",
+            "config.socket.request.max.bytes",
+        ],
+        Lowered,
+        LimitLowered,
+        "clients beyond that limit are refused",
+    ),
+    rule(
+        &["config.ottla.remote.backup.at.shutdown"],
+        Becomes("false"),
+        BackupReduced,
+        "a stop writes no last point",
+    ),
+    rule(&["pools", "listeners", "topicPolicies"], WholeItem, Changed, ""),
     plain(&[
-        "pools",
-        "listeners",
-        "schemaRegistry",
-        "remoteStorage",
-        "topicPolicies",
-        "topicNamespaces",
-        "userNamespaces",
-        "mirrorNamespaces",
+        "pools[].affinity",
+        "pools[].firstNodeId",
+        "pools[].nodeSelector",
+        "pools[].priorityClassName",
+        "pools[].replicas",
+        "pools[].resources",
+        "pools[].roles",
+        "pools[].storage",
+        "pools[].template",
+        "pools[].tolerations",
+        "pools[].topologySpreadConstraints",
     ]),
     plain(&[
-        "audit",
+        "listeners[].advertised",
+        "listeners[].bootstrap",
+        "listeners[].brokers",
+        "listeners[].certificate",
+        "listeners[].gateway",
+        "listeners[].ingress",
+        "listeners[].route",
+        "listeners[].service",
+    ]),
+    plain(&[
+        "schemaRegistry.affinity",
+        "schemaRegistry.alternativeNames",
+        "schemaRegistry.enabled",
+        "schemaRegistry.ingress",
+        "schemaRegistry.nodeSelector",
+        "schemaRegistry.priorityClassName",
+        "schemaRegistry.replicas",
+        "schemaRegistry.resources",
+        "schemaRegistry.service",
+        "schemaRegistry.template",
+        "schemaRegistry.tolerations",
+        "schemaRegistry.topologySpreadConstraints",
+    ]),
+    plain(&[
+        "remoteStorage.account",
+        "remoteStorage.backup",
+        "remoteStorage.ca",
+        "remoteStorage.credentials",
+        "remoteStorage.endpoint",
+        "remoteStorage.kmsKey",
+        "remoteStorage.movedFrom",
+        "remoteStorage.proxy",
+        "remoteStorage.region",
+        "remoteStorage.retentionHoldSeconds",
+        "remoteStorage.takeoverGeneration",
+        "remoteStorage.url",
+    ]),
+    plain(&[
+        "topicPolicies[].action",
+        "topicPolicies[].allowDeletion",
+        "topicPolicies[].config",
+        "topicPolicies[].namePattern",
+        "topicPolicies[].partitions",
+        "topicPolicies[].replicas",
+        "topicPolicies[].totals",
+    ]),
+    plain(&[
+        "audit.events",
+        "audit.excludePrincipals",
         "certificateAuthorities",
         "changes",
-        "config",
-        "delegationTokens",
-        "durability",
-        "features",
-        "fencedBroker",
+        "delegationTokens.enabled",
+        "rack.topologyKey",
+        "rebalance",
+        "serviceAccount",
+        "services",
     ]),
-    plain(&["image", "logLevel", "rack", "rebalance", "serviceAccount", "services", "state"]),
+    plain(&["durability", "features", "fencedBroker", "image", "logLevel", "state", "topicNamespaces"]),
+    // The defaults of topics, whose effects `retention` and `limits` have explained.
+    plain(&[
+        "config.compression",
+        "config.default.replication.factor",
+        "config.log.cleaner",
+        "config.log.cleanup.policy",
+        "config.log.flush",
+        "config.log.index",
+        "config.log.local.retention",
+        "config.log.message.timestamp",
+        "config.log.preallocate",
+        "config.log.retention",
+        "config.log.roll",
+        "config.log.segment",
+        "config.max.decompressed.message.bytes",
+        "config.message.max.bytes",
+        "config.min.insync.replicas",
+        "config.num.partitions",
+        "config.unclean.leader.election.enable",
+    ]),
+    // Threads, buffers and intervals, which change only speed.
+    plain(&[
+        "config.auto.leader.rebalance.enable",
+        "config.background.threads",
+        "config.fetch.max.bytes",
+        "config.group.initial.rebalance.delay.ms",
+        "config.leader.imbalance",
+        "config.num.io.threads",
+        "config.num.network.threads",
+        "config.num.recovery.threads",
+        "config.num.replica",
+        "config.queued.max",
+        "config.replica.fetch",
+        "config.replica.selector.class",
+        "config.replica.socket",
+        "config.socket.listen",
+        "config.socket.receive",
+        "config.socket.send",
+    ]),
+    plain(&[
+        "config.max.connections",
+        "config.max.connection.creation.rate",
+        "config.group.max.size",
+        "config.group.consumer.max.size",
+        "config.group.share.max.size",
+        "config.group.streams.max.size",
+        "config.transaction.max.timeout.ms",
+        "config.socket.request.max.bytes",
+        "config.auto.create.topics.enable",
+        "config.delete.topic.enable",
+        "config.offsets.retention",
+        "config.ottla.remote.backup",
+        "config.ottla.remote.delete.delay.ms",
+        "config.ottla.remote.upload.interval.ms",
+        "config.share.coordinator.state.topic.min.isr",
+        "config.transaction.state.log.min.isr",
+    ]),
 ];
 
 const EXTERNAL_CLUSTER: &[Rule] = &[
@@ -403,8 +581,45 @@ const TOPIC: &[Rule] = &[
         "values that were set directly in Kafka may be replaced",
     ),
     rule(&["restore"], Always, Changed, "it has no effect while the topic exists"),
+    rule(
+        &["config.errors.deadletterqueue.group.enable"],
+        Was("true"),
+        RecordsSkipped,
+        "share groups can no longer copy their rejected records here",
+    ),
     rule(&["partitions", "replicas"], Always, Changed, "the topic stays as it is"),
-    plain(&["config", "drift", "topicName"]),
+    plain(&["drift", "topicName"]),
+    // `retention`, `limits` and the operator's warnings have explained the changes of these that do harm.
+    plain(&[
+        "config.cleanup.policy",
+        "config.delete.retention.ms",
+        "config.flush",
+        "config.max.decompressed.message.bytes",
+        "config.max.message.bytes",
+        "config.message.timestamp",
+        "config.min.compaction.lag.ms",
+        "config.min.insync.replicas",
+        "config.ottla.remote.upload.interval.ms",
+        "config.remote.log",
+        "config.remote.storage.enable",
+        "config.retention",
+        "config.unclean.leader.election.enable",
+    ]),
+    // These change only speed and the use of disks.
+    plain(&[
+        "config.compression",
+        "config.errors.deadletterqueue.group.enable",
+        "config.file.delete.delay.ms",
+        "config.follower.replication",
+        "config.index.interval.bytes",
+        "config.leader.replication",
+        "config.local.retention",
+        "config.max.compaction.lag.ms",
+        "config.min.cleanable.dirty.ratio",
+        "config.preallocate",
+        "config.remote.copy.lag",
+        "config.segment",
+    ]),
 ];
 
 const USER: &[Rule] = &[
@@ -421,7 +636,14 @@ const USER: &[Rule] = &[
         "clients need the new credentials from the Secret",
     ),
     rule(&["listener"], Always, AddressesChanged, "the Secret gets the address of another listener"),
-    plain(&["authentication", "authorization", "quotas", "template", "userName"]),
+    rule(&["quotas"], Lowered, LimitLowered, "the user's clients may be throttled"),
+    plain(&[
+        "authentication.renewalDays",
+        "authentication.validityDays",
+        "authorization.acls",
+        "authorization.type",
+    ]),
+    plain(&["quotas", "template", "userName"]),
 ];
 
 const GROUP: &[Rule] = &[

@@ -5,12 +5,12 @@ use plan::kinds::topics::{Change, LiveTopic, ManagedTopic, Risk, TopicAction, pa
 use plan::objects::topic::Topic;
 
 use super::retention::{self, Effective};
-use super::{Fleets, Lines, Pair, external};
-use crate::Reason;
+use super::{Fleets, Lines, Pair, external, limits};
 use crate::brokers::Brokers;
 use crate::check::{admission, risks};
 use crate::fleet::OwnCluster;
 use crate::input::Entry;
+use crate::{Backup, Reason};
 
 pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     let Some(resource) = lines.entry.topic() else { return };
@@ -113,6 +113,10 @@ fn apply(fleets: Fleets<'_>, entries: Pair<&Entry>, before: &Topic, lines: &mut 
             Change::Resize { from: Some(from), to } => {
                 let message = format!("replicas {from} -> {to}: all its partitions are reassigned");
                 lines.add(Reason::PartitionsReassigned, "spec.replicas", message);
+                if to == 1 {
+                    let message = "with one replica, the loss of one disk loses acknowledged records";
+                    lines.add_loss(Reason::DurabilityLowered, "spec.replicas", message, Backup::NotCovered);
+                }
             }
             Change::Resize { from: None, to } => {
                 let message =
@@ -179,6 +183,14 @@ fn add_losses(
     let backup = retention::backup(fleets, old.parent(), Some(&old.kafka_name()));
     for loss in retention::losses(effective) {
         lines.add_loss(loss.reason, &format!("spec.config.{}", loss.key), &loss.message, loss.backup(backup));
+    }
+    for (reason, key, message) in limits::changes(effective) {
+        lines.add(reason, &format!("spec.config.{key}"), message);
+    }
+    if matches!(backup, Backup::Covered { .. } | Backup::Unknown)
+        && let Some(message) = retention::rarer_backup(effective)
+    {
+        lines.add(Reason::BackupReduced, &format!("spec.config.{}", retention::UPLOAD_INTERVAL), message);
     }
 
     // A change that is harmless under Kafka's defaults need not be under the real ones. Those are

@@ -47,7 +47,7 @@ pub(super) fn link_update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut
 
     let secrets = Side::BOTH.into_iter().flat_map(|side| links.new.spec.side(side).secret_refs());
     let has_other_secrets =
-        !fleets.changed_secrets(entries.new, secrets.map(|(_, source)| &source.name)).is_empty();
+        !fleets.changed_secret_keys(entries.new, secrets.map(|(_, source)| source)).is_empty();
     match has_other_pods(fleets, links) {
         Some(false) if !has_other_secrets => {}
         Some(_) => {

@@ -2,10 +2,10 @@
 //!
 //! They are reported as unknown, never as mistakes, and the rest of their resource is still reviewed if it can be read.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::{FileError, Place, Reading};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{Kind, is_within};
 
@@ -18,11 +18,11 @@ enum Names {
     UpperCase,
 }
 
-/// The paths of the unresolved values in a resource's name, namespace and spec.
-pub(super) fn unresolved_paths(kind: Kind, object: &Value) -> BTreeSet<String> {
+/// The unresolved values in a resource's name, namespace and spec, by their paths.
+pub(super) fn unresolved_values(kind: Kind, object: &Value) -> BTreeMap<String, String> {
     let names = if matches!(kind, Kind::Connector | Kind::Schema) { Names::UpperCase } else { Names::All };
 
-    let mut paths = BTreeSet::new();
+    let mut paths = BTreeMap::new();
     for field in ["name", "namespace"] {
         collect(&object["metadata"][field], format!("metadata.{field}"), Names::All, &mut paths);
     }
@@ -53,11 +53,36 @@ pub(super) fn read_around(place: &Place, unresolved: &BTreeSet<String>, reading:
         return Reading { resource: reading.resource, errors };
     }
 
-    let without_them = place.without(&invalid).read().and_then(|reading| reading.resource);
-    Reading { resource: without_them.or(reading.resource), errors }
+    // A required field cannot be dropped, and without the resource nothing else in it would be reviewed.
+    let mut placeholders = BTreeMap::new();
+    for path in &invalid {
+        placeholders.extend(placeholder(path, placeholders.len()).map(|value| (path.clone(), value)));
+    }
+    invalid.retain(|path| !placeholders.contains_key(path));
+
+    let corrected = place.with_values(&placeholders).without(&invalid).read();
+    Reading { resource: corrected.and_then(|reading| reading.resource).or(reading.resource), errors }
 }
 
-fn collect(value: &Value, path: String, names: Names, paths: &mut BTreeSet<String>) {
+/// A valid stand-in for a required size or number. `count` makes those differ that must be unique.
+///
+/// The path stays unresolved, so no line and no error may rest on this value.
+fn placeholder(path: &str, count: usize) -> Option<Value> {
+    /// Far above the ports and node ids that people choose.
+    const FIRST_UNUSED: usize = 60_000;
+
+    let (list, rest) = path.split_once('[')?;
+    let (_, field) = rest.split_once("].")?;
+    match (list, field) {
+        ("spec.pools", "storage.size") => Some(json!("1Gi")),
+        ("spec.pools", "replicas") => Some(json!(3)),
+        ("spec.pools", "firstNodeId") => Some(json!(FIRST_UNUSED + count * 100)),
+        ("spec.listeners", "port") => Some(json!(FIRST_UNUSED + count)),
+        _ => None,
+    }
+}
+
+fn collect(value: &Value, path: String, names: Names, paths: &mut BTreeMap<String, String>) {
     /// The longest path that is followed. No field has a longer one, and longer ones would cost
     /// time for each value.
     const PATH_BYTES_MAX: usize = 1000;
@@ -65,7 +90,7 @@ fn collect(value: &Value, path: String, names: Names, paths: &mut BTreeSet<Strin
     match value {
         _ if path.len() > PATH_BYTES_MAX => {}
         Value::String(text) if text.starts_with("ENC[") || has_variable(text, names) => {
-            paths.insert(path);
+            paths.insert(path, text.clone());
         }
         Value::Array(items) => {
             for (index, item) in items.iter().enumerate() {

@@ -48,7 +48,7 @@ fn restarts_are_named_by_pool_with_their_cause() {
 #[test]
 fn a_dynamic_key_restarts_pods_only_when_it_is_removed() {
     let with_key = cluster().set("main", "spec/config/max.connections", "500");
-    cluster().expect(&with_key, &["safe …max.connections unset -> 500"]);
+    cluster().expect(&with_key, &["disruptive …max.connections unset -> 500: clients beyond"]);
     with_key.expect(&cluster(), &["disruptive …nodes", "disruptive …extra"]);
 }
 
@@ -62,11 +62,21 @@ fn pools_and_volumes() {
 
     let with_topic = one_pool.with("KafkaTopic", "wide", "{cluster: main}");
     let one_node = with_topic.set("main", "spec/pools/0/replicas", "1");
-    with_topic
-        .expect(&one_node, &["disruptive …loses 2 of 3", "disruptive …main-nodes-0", "unknown …too few"]);
+    with_topic.expect(
+        &one_node,
+        &[
+            "data-loss …min.insync.replicas 2 (default) -> 1",
+            "disruptive …loses 2 of 3",
+            "disruptive …main-nodes-0",
+            "unknown …too few",
+        ],
+    );
 
     let with_status = with_topic.set("wide", "status", "{topicId: t, replicas: 3}");
-    with_status.expect(&one_node, &["refused …too few for the replicas of wide", "disruptive", "disruptive"]);
+    with_status.expect(
+        &one_node,
+        &["refused …too few for the replicas of wide", "data-loss", "disruptive", "disruptive"],
+    );
 }
 
 #[test]

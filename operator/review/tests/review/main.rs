@@ -2,11 +2,14 @@
 
 mod check;
 mod clusters;
+mod effects;
 mod every_field;
 mod external;
 mod output;
 mod removals;
 mod repository;
+mod strimzi;
 mod topics;
 mod users;
+mod variables;
 mod workers;

@@ -36,7 +36,7 @@ fn a_protection_that_goes_in_the_same_commit_does_not_count() {
 fn a_faulty_resource_is_not_a_removed_one() {
     let faulty = shop().set("orders", "spec/partitions", "many");
     shop().expect(&faulty, &["refused …expected an integer"]);
-    faulty.expect(&shop(), &["unknown"]);
+    faulty.expect(&shop(), &["unknown …cannot be read", "unknown …could not be compared"]);
     faulty.expect(&faulty.set("payments", "spec/config/retention.ms", "-1"), &["safe"]);
 }
 

@@ -107,7 +107,7 @@ fn partitions_and_replicas() {
     old.expect(&old.set("payments", "spec/partitions", "2"), &["unknown …refused if"]);
     old.expect(
         &old.set("orders", "spec/replicas", "1"),
-        &["disruptive …3 -> 1", "disruptive …lost with its disk"],
+        &["data-loss …one replica", "disruptive …3 -> 1", "disruptive …lost with its disk"],
     );
     old.expect(&old.set("orders", "spec/topicName", "other"), &["refused …cannot be renamed"]);
 }
@@ -132,12 +132,15 @@ fn an_unknown_cluster_makes_its_defaults_unknown() {
 #[test]
 fn an_unresolved_variable_is_unknown_and_hides_no_loss() {
     let old = shop().set("orders", "spec/partitions", "${PARTITIONS:=6}");
-    old.expect(&old.set("orders", RETENTION, "1"), &["data-loss", "unknown …spec.partitions"]);
+    old.expect(&old.set("orders", RETENTION, "1"), &["data-loss"]);
     old.expect(&old.without("orders"), &["data-loss"]);
-    shop().expect(&shop().set("orders", RETENTION, "${RETENTION}"), &["unknown …retention.ms"]);
+    shop().expect(
+        &shop().set("orders", RETENTION, "${RETENTION}"),
+        &["unknown …retention.ms", "unknown …could not be compared"],
+    );
 
     let old = shop().set("orders", "spec/config/cleanup.policy", "${POLICY}");
-    old.expect(&old.set("orders", RETENTION, "1"), &["data-loss", "unknown"]);
+    old.expect(&old.set("orders", RETENTION, "1"), &["data-loss"]);
 }
 
 #[test]

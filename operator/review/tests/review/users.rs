@@ -16,7 +16,7 @@ fn a_permission_is_lost_unless_another_acl_has_it() {
 
     let prefixed =
         second("{resource: {type: topic, name: payments, patternType: prefix}, operations: [Read]}");
-    old.expect(&prefixed, &["safe …keeps", "safe …gains"]);
+    old.expect(&prefixed, &["access …gains Read on topics that start with payments", "safe …keeps"]);
     prefixed.expect(&old, &["access …loses Read on topics that start with payments", "safe"]);
 
     old.expect(

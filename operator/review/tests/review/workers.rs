@@ -4,7 +4,8 @@ use crate::repository::shop;
 
 #[test]
 fn the_states_of_a_link() {
-    let old = shop();
+    // Without a retention of its own, a topic that may be a copy has no line.
+    let old = shop().set("orders", "spec/config", "null");
     old.expect(&old.set("copy", "spec/state", "FailedOver"), &["data-loss link"]);
     old.expect(
         &old.set("copy", "spec/state", "Promoted"),
@@ -84,7 +85,7 @@ fn a_dead_letter_queue_must_stay_writable() {
         .set("main", "spec/features/share.version", "2");
     old.expect(
         &old.set("dlq.jobs", "spec/config", "null"),
-        &["refused group …accepts no dead letters", "safe"],
+        &["refused group …accepts no dead letters", "data-loss topic dlq.jobs"],
     );
     old.expect(
         &old.set("main", "spec/features/share.version", "1"),

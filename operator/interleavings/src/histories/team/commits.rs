@@ -182,7 +182,7 @@ impl Team {
                 }
             } else if is(Reason::TieringDisabled) {
                 ledger.waive(now, &topic, Waiver::Untiering);
-            } else if change.class == Class::DataLoss
+            } else if (change.class == Class::DataLoss && !is(Reason::DurabilityLowered))
                 || (is(Reason::DependsOnLiveState) && change.field != "spec.partitions")
             {
                 ledger.announce_configs(now, &topic);
