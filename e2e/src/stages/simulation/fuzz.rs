@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{process, programs};
 
-const TARGETS: [&str; 23] = [
+const TARGETS: [&str; 24] = [
     "requests",
     "responses",
     "record_batches",
@@ -33,6 +33,7 @@ const TARGETS: [&str; 23] = [
     "mirror",
     "plugin_archives",
     "maven_poms",
+    "flux_variables",
     "connector_errors",
     "schemas",
 ];
