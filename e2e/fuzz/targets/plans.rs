@@ -1,11 +1,12 @@
-//! `ottla check` and `ottla plan --from`: any bytes are checked, and planned against the quickstart in both directions.
+//! `ottla check` and `ottla plan --from`: any bytes are checked, and planned in both directions against the quickstart
+//! and a cluster of Strimzi.
 
 #![no_main]
 
 use api::ManifestFile;
 use libfuzzer_sys::fuzz_target;
 use ottla_fuzz::seeds;
-use review::{Manifests, Pruning, Role, report};
+use review::{Manifests, Options, Pruning, Role, Strimzi, report};
 
 fn read(bytes: &[u8]) -> Manifests {
     Manifests::read(
@@ -18,11 +19,14 @@ fn read(bytes: &[u8]) -> Manifests {
 fuzz_target!(init: seeds::manifests(), |input: &[u8]| {
     let given = read(input);
     let quickstart = read(include_bytes!("../../../examples/quickstart.yaml"));
+    let strimzi = read(include_bytes!("../../../operator/import/tests/strimzi.yaml"));
     let no_context = Manifests::default();
     review::check::check(&given, &no_context);
+    review::check_strimzi(&given, &no_context);
 
-    for (old, new) in [(&quickstart, &given), (&given, &quickstart)] {
-        let plan = review::compare(old, new, &no_context, Pruning::All.into());
+    let options = Options { strimzi: Strimzi::Reviewed, ..Pruning::All.into() };
+    for (old, new) in [(&quickstart, &given), (&given, &quickstart), (&strimzi, &given), (&given, &strimzi)] {
+        let plan = review::compare(old, new, &no_context, options);
         assert!(report::markdown(&plan).len() <= report::MARKDOWN_BYTES_MAX);
 
         let text = report::text(&plan);

@@ -16,6 +16,8 @@
 //!
 //! ```text
 //! redact    objects, configs and logs without their secrets, for `ottla report`
+//! products  the plan of both products
+//! strimzi   Strimzi's resources, by Strimzi's rules
 //! compare   two fleets in, their changes out
 //! report    changes as text, Markdown and JSON
 //! check     one fleet in, its mistakes out
@@ -26,7 +28,7 @@
 //!
 //! Each module uses only those below it.
 //!
-//! Invariants: a refusal or a restart is decided by the code of the operator or the broker, not by
+//! Invariants: for Ottla's resources, a refusal or a restart is decided by the code of the operator or the broker, not by
 //! a copy of it. No changed field goes without a line. No value of a Secret, a password or a
 //! connector's config is printed.
 
@@ -39,8 +41,10 @@ mod input;
 mod products;
 pub mod redact;
 pub mod report;
+mod strimzi;
 
 pub use change::{Backup, Change, Class, Plan, Reason};
 pub use compare::Pruning;
 pub use input::{Manifests, Role, Tool};
-pub use products::{Options, Strimzi, compare};
+pub use products::{Options, Strimzi, compare, skipped_strimzi_note};
+pub use strimzi::check as check_strimzi;
