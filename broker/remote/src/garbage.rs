@@ -71,6 +71,8 @@ pub struct FolderListing {
     pub objects: BTreeSet<ObjectName>,
     /// The manifests.
     pub manifests: Vec<ManifestName>,
+    /// The last manifest that the sweeping leader has written. A listing may lack it, and it may be deleted by now.
+    pub last_written: Option<ManifestName>,
     /// Conflicts and former heads, which matter only until a sweep may delete.
     notes: Vec<String>,
 }
@@ -106,7 +108,8 @@ impl FolderListing {
 ///
 /// - **Those of its predecessor,** the newest complete point. That one references them, so step 1 keeps them.
 /// - **Those written for it.** Their names contain the point's, and step 1 also keeps each listed manifest whose point
-///   is *undecided*: unfinished, or newer than the points that were read.
+///   is *undecided*: unfinished, or newer than the points that were read. In case the listing lacks it, the leader
+///   adds the last one that it has written itself.
 ///
 /// No manifest is written between the listing and the decision. This leader holds the partition's write lock, and the
 /// write of the head before any deletion makes that of a former leader fail. A later manifest is a copy of a later head,
@@ -168,7 +171,8 @@ impl FolderSweep {
         assert!(head.is_some() || !listing.has_head, "a sweep ignores the head of {partition:?}");
 
         let mut unread_manifests = points.named_manifests(partition);
-        for manifest in listing.manifests.iter().filter(|it| points.is_undecided(it, later_points)) {
+        let candidates = listing.manifests.iter().chain(&listing.last_written);
+        for manifest in candidates.filter(|it| points.is_undecided(it, later_points)) {
             unread_manifests.entry(manifest.clone()).or_insert(Offset(i64::MAX));
         }
 

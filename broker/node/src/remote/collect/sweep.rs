@@ -325,7 +325,8 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
             self.clear(writer).await?;
         }
 
-        let listing = self.store.list_partition(&writer.folder).await?;
+        let mut listing = self.store.list_partition(&writer.folder).await?;
+        listing.last_written = writer.last_manifest();
         let lacks_own_objects = self.check_listing(writer, &listing).await?;
         if self.is_protected(writer).await? {
             return Ok(Leftover::Protected(writer.head.protected_until).into());

@@ -7,6 +7,7 @@ use std::ops::Range;
 
 use env::Env;
 use model::Offset;
+use remote::ManifestName;
 use storage::Log;
 
 use super::Uploads;
@@ -144,6 +145,18 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         let offsets = self.head.log_start..self.head.end();
         let is_due = save.needs_manifest(&offsets, self.head.fingerprint()) && progress.suspect.is_none();
         is_due.then(|| save.point.clone())
+    }
+
+    /// The manifest that this broker has written for the newest point that needed one. The point may be over.
+    pub(crate) fn last_manifest(&self) -> Option<ManifestName> {
+        // A sweep has cleared this once no point could need a manifest, and has deleted them all.
+        if !self.head.has_manifests {
+            return None;
+        }
+
+        let progress = self.partition.remote().upload.progress.lock();
+        let save = progress.save.as_ref()?;
+        Some(ManifestName { point: save.point.clone(), random: save.saved.as_ref()?.manifest? })
     }
 
     /// Leaves the result for the next poll, after the manifest and the head were written.

@@ -467,3 +467,39 @@ fn the_cleaner_stays_before_the_cut_until_it_is_saved() {
         assert_eq!(second.table().await, [(0, 0)].into());
     });
 }
+
+/// The open transaction holds the point up, while the head of another topic drops what its manifest references.
+#[test]
+fn a_point_in_progress_keeps_the_objects_of_a_manifest_that_the_listing_lacks() {
+    with_backup(async |cluster| {
+        cluster.set_default("ottla.remote.upload.interval.ms", "3600000").await;
+        cluster.create_on(CREDITS, 1).await;
+        let earlier = cluster.requested_point().await;
+
+        let credits = TopicPartition::new(CREDITS, PartitionIndex(0));
+        let mut batch = BatchBuilder::new();
+        batch.push(cluster.env.wall_clock(), None, Some(b"credit"), &[]);
+        let written = cluster.client.produce_batches(&[(credits.clone(), batch.build())].into()).await;
+        written.into_iter().for_each(|(_, it)| _ = it.unwrap());
+
+        let mut writer = Writer { cluster, id: ProducerId(1), sequence: 0 };
+        writer.write(0).await;
+        cluster.bucket.omit_from_listings(|_, name| remote::ManifestName::parse(name).is_some());
+        cluster.client.request_recovery_point().await.unwrap();
+        cluster.world.sleep(5 * SECOND).await;
+
+        let folder = remote::keys::partition(cluster.client.topic(CREDITS).await.unwrap().id, 0);
+        let objects = || {
+            let in_folder = |key: &&String| key.starts_with(&folder);
+            cluster.bucket.with_objects(|objects| Vec::from_iter(objects.keys().filter(in_folder).cloned()))
+        };
+        let saved = objects();
+        assert_eq!(saved.len(), 3, "a head, a manifest and the record: {saved:?}");
+
+        let deleted = cluster.client.delete_records(&[(credits, None)].into()).await;
+        deleted.into_iter().for_each(|(_, it)| _ = it.unwrap());
+        cluster.world.sleep(60 * SECOND).await;
+        assert_eq!(cluster.status().await.backup.unwrap().point, earlier, "the point has not waited");
+        assert_eq!(objects(), saved);
+    });
+}
