@@ -122,8 +122,17 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             self.node.env.sleep(LOAD_RETRY).await;
         }
 
+        // The broker may have resigned and been elected again during a wait above. Its new shard then loads by itself,
+        // and a request that still holds this one must find it empty. A later resignation waits for this lock.
+        let mut loaded = shard.state.lock().await;
+        let index = shard.partition.topic_partition.partition;
+        if !self.shards.read().get(&index).is_some_and(|current| Arc::ptr_eq(current, &shard)) {
+            return;
+        }
+
         state.on_loaded(self.now());
-        *shard.state.lock().await = Some(state);
+        *loaded = Some(state);
+        drop(loaded);
         self.node.spawn("coordinator-timers", Arc::clone(&self).run_timers(shard));
     }
 }
