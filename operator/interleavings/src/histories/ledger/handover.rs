@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::topics::described;
-use super::{GROUP, Ledger, Millis, Place};
+use super::{GROUP, Ledger, LogId, Millis, Place, TopicView};
 use crate::histories::finding::{Circumstance, Symptom};
 use crate::histories::site::{Site, TOPICS, TopicAt};
 
@@ -12,6 +12,16 @@ use crate::histories::site::{Site, TOPICS, TopicAt};
 pub(super) struct Handover {
     pub records: BTreeSet<Place>,
     pub circumstances: BTreeSet<Circumstance>,
+    /// After a promotion: what the copy lacked when it was last seen.
+    pub copy_start: Option<CopyStart>,
+}
+
+/// The source's records before the start of a copy.
+pub(super) struct CopyStart {
+    log: LogId,
+    before_start: Vec<Place>,
+    /// Those of them that the group had not read.
+    unread: Vec<Place>,
 }
 
 /// What a link's resource said before its failover.
@@ -48,24 +58,36 @@ impl Ledger {
         self.count("promoted topics", 1);
 
         // Whatever retention the copy had, a group must not be moved past records that were there for it.
-        if let Some(&log) = self.live.get(target) {
+        let start = self.live.get(target).map(|&log| {
             let never_copied = |place: &&Place| self.logs[log].last_view.starts_after(**place);
             let before_start = Vec::from_iter(records.iter().filter(never_copied).copied());
             let is_unread = |place: &&Place| !self.records.passed.contains(&place.record);
             let unread = Vec::from_iter(before_start.iter().filter(is_unread).copied());
+            CopyStart { log, before_start, unread }
+        });
 
-            if !before_start.is_empty() {
-                self.note_for(log, Circumstance::CopyStartsLater);
-            }
-            if !unread.is_empty() {
-                let message = format!(
-                    "a safe promotion has moved group {GROUP} past {}, which the source has and the copy lacks",
-                    described(&unread)
-                );
-                self.report_for(log, Symptom::GroupSkips, message);
-            }
+        self.switch(now, source, target, records);
+        self.handovers.get_mut(target).expect("a switch hands over").copy_start = start;
+    }
+
+    /// Judges the start of a promoted copy, at the first view after the promotion. The link may have replaced the copy
+    /// since the view before, with one that starts early enough, so only this view tells which topic was promoted.
+    pub(super) fn check_copy_start(&mut self, log: LogId, mut start: CopyStart, view: &TopicView) {
+        if log != start.log {
+            start.before_start.retain(|place| view.starts_after(*place));
+            start.unread.retain(|place| view.starts_after(*place));
         }
-        self.switch(source, target, records);
+
+        if !start.before_start.is_empty() {
+            self.note_for(log, Circumstance::CopyStartsLater);
+        }
+        if !start.unread.is_empty() {
+            let message = format!(
+                "a safe promotion has moved group {GROUP} past {}, which the source has and the copy lacks",
+                described(&start.unread)
+            );
+            self.report_for(log, Symptom::GroupSkips, message);
+        }
     }
 
     /// Ottla says that a topic has failed over.
@@ -84,7 +106,7 @@ impl Ledger {
                 records.extend(copy.owed(&self.records, now).filter(|place| kept.contains(place)));
             }
         }
-        self.switch(source, target, records);
+        self.switch(now, source, target, records);
     }
 
     /// The records that the source had for certain, even if it is lost, and that were committed before a time.
@@ -99,7 +121,7 @@ impl Ledger {
         self.logs[log].owed(&self.records, before).filter(|place| certain.contains(place)).collect()
     }
 
-    fn switch(&mut self, source: Site, target: &TopicAt, records: BTreeSet<Place>) {
+    fn switch(&mut self, now: Millis, source: Site, target: &TopicAt, records: BTreeSet<Place>) {
         self.homes.insert(target.name.clone(), target.site);
 
         // An old topic can have older records than its new source. The group had no way to read those.
@@ -113,6 +135,7 @@ impl Ledger {
         if let Some(&log) = self.live.get(target) {
             let log = &mut self.logs[log];
             log.is_copy = false;
+            log.last_copied_at = Some(now);
             // While it was a copy, it lost whatever its source lost, for reasons that were stated there.
             log.entries.values_mut().for_each(|entry| entry.is_gone = true);
 
@@ -120,6 +143,6 @@ impl Ledger {
             self.statements_of(target).guard_inherited(inherited.into_iter());
         }
         let circumstances = [Circumstance::Switched].into();
-        self.handovers.insert(target.clone(), Handover { records, circumstances });
+        self.handovers.insert(target.clone(), Handover { records, circumstances, copy_start: None });
     }
 }

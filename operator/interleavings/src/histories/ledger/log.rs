@@ -20,6 +20,8 @@ pub(super) struct Log {
     pub accepted: BTreeMap<Key, Setting>,
     /// Whether a link writes it. Such a topic owes nothing until the link is switched.
     pub is_copy: bool,
+    /// When a switch last ended its time as a copy.
+    pub last_copied_at: Option<Millis>,
     /// Whether compaction was ever stated for it.
     pub has_compacted: bool,
     /// Whether a loss of its records has been reported.
@@ -64,6 +66,7 @@ impl Log {
             entries: BTreeMap::new(),
             accepted: BTreeMap::new(),
             is_copy: false,
+            last_copied_at: None,
             has_reported_loss: false,
             has_compacted: false,
             found_at: now,

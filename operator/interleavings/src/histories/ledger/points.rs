@@ -104,6 +104,18 @@ impl Ledger {
         self.backup.points.iter().any(|point| point.name == *name && point.is_consistent)
     }
 
+    /// Whether a link may have been writing a log while the point of an exact restore was written, and Ottla has not
+    /// called that point consistent. A link copies no markers, so such a point can end within a transaction.
+    pub(super) fn is_point_of_copy(&self, choice: &Choice, log: LogId) -> bool {
+        let Choice::Exact(name) = choice else { return false };
+        let log = &self.logs[log];
+        self.backup
+            .points
+            .iter()
+            .filter(|point| point.name == *name)
+            .any(|point| !point.is_consistent && (log.is_copy || log.last_copied_at >= Some(point.time)))
+    }
+
     /// A plan says that the backup no longer has a topic.
     pub fn exclude_from_backup(&mut self, topic: &str) {
         self.backup.excluded.insert(topic.to_owned());

@@ -66,7 +66,8 @@ impl Ledger {
             self.check_restored_records_are_held(request.time, log, source, &records, topic_view);
             self.logs[log].has_compacted = self.logs[source].has_compacted;
             self.handovers.insert(topic, Handover { records, ..Handover::default() });
-            let exact_restore = matches!(request.choice, Choice::Exact(_)).then(|| name.clone());
+            let exact_restore =
+                self.promises_whole_transactions(&request.choice, source).then(|| name.clone());
             let is_consistent = self.is_consistent(&request.choice);
             restored.push(Restored { log, source, exact_restore, is_consistent });
         }
@@ -114,10 +115,14 @@ impl Ledger {
                 self.check_restored_records_are_held(request.time, log, source, &records, topic_view);
             }
             self.handovers.insert(topic, Handover { records, ..Handover::default() });
-            let exact_restore = matches!(choice, Choice::Exact(_)).then(|| site.to_string());
+            let exact_restore = self.promises_whole_transactions(choice, source).then(|| site.to_string());
             restored.push(Restored { log, source, exact_restore, is_consistent: self.is_consistent(choice) });
         }
         restored
+    }
+
+    fn promises_whole_transactions(&self, choice: &Choice, source: LogId) -> bool {
+        matches!(choice, Choice::Exact(_)) && !self.is_point_of_copy(choice, source)
     }
 
     /// The log from which a topic with this id is restored, and the records that the restore must have.

@@ -286,6 +286,26 @@ fn only_a_young_or_pinned_point_must_be_listed() {
 }
 
 #[test]
+fn a_promoted_copy_must_not_start_after_an_unread_record_unless_it_was_replaced() {
+    for is_replaced in [false, true] {
+        let mut story = Story::new();
+        story.write();
+        assert_eq!(story.view(Site::Main), []);
+        let whole = TopicView { id: "second".to_owned(), ..story.topic.clone() };
+
+        story.ledger.begin_link(Site::Standby);
+        story.delete_records();
+        assert_eq!(story.view(Site::Standby), []);
+
+        story.ledger.promote(story.now, Site::Main, &at(Site::Standby));
+        if is_replaced {
+            story.topic = whole;
+        }
+        assert_eq!(story.view(Site::Standby).contains(&Symptom::GroupSkips), !is_replaced);
+    }
+}
+
+#[test]
 fn a_promotion_hands_over_every_record_and_a_failover_those_that_were_called_copied() {
     for (is_promotion, is_called_copied, is_lost) in
         [(true, false, true), (false, true, true), (false, false, false)]

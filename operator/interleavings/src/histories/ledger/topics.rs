@@ -105,7 +105,10 @@ impl Ledger {
 
     fn judge_topic(&mut self, id: LogId, cluster: &ClusterView, view: &TopicView) {
         // A handover names the configs that the topic had before, so it goes first.
-        if let Some(handover) = self.handovers.remove(&self.logs[id].topic) {
+        if let Some(mut handover) = self.handovers.remove(&self.logs[id].topic) {
+            if let Some(start) = handover.copy_start.take() {
+                self.check_copy_start(id, start, view);
+            }
             self.receive(cluster.began, id, handover);
         }
         self.accept_configs(cluster.ended, id, view);
