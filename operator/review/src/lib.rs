@@ -28,9 +28,9 @@
 //!
 //! Each module uses only those below it.
 //!
-//! Invariants: for Ottla's resources, a refusal or a restart is decided by the code of the operator or the broker, not by
-//! a copy of it. No changed field goes without a line. No value of a Secret, a password or a
-//! connector's config is printed.
+//! Invariants: for Ottla's resources, a refusal or a restart is decided by the code of the
+//! operator or the broker, not by a copy of it. No changed field goes without a line. No value of a
+//! Secret, a password or a connector's config is printed.
 
 pub mod brokers;
 mod change;

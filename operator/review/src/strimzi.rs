@@ -6,7 +6,7 @@
 //! ```text
 //! compare                   two sides in, their changes out
 //! check                     one side in, its mistakes out
-//! clusters, topics, users   what a change of each kind does
+//! clusters, users, topics   what a change of each kind does
 //! nodes                     replicas and volumes, of a pool or of a Kafka without pools
 //! lines                     the lines of one resource; every changed field gets one
 //! fields                    the fields in which two objects differ

@@ -228,7 +228,8 @@ fn update_config<'a>(field: FieldChange<'a>, clusters: Clusters<'_>, lines: &mut
             Reason::ProtectionRemoved,
             "topics can be deleted, also those whose KafkaTopic was removed earlier",
         ),
-        "delete.topic.enable" => (Reason::Changed, "no further topics can be deleted"),
+        "delete.topic.enable" if clusters.new.keeps_topics() => (Reason::Changed, "topics cannot be deleted"),
+        "delete.topic.enable" => (Reason::Changed, "topics can be deleted, as before"),
         "allow.everyone.if.no.acl.found" => {
             (Reason::AuthorizationChanged, "resources without ACLs get other permissions")
         }

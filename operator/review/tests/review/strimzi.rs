@@ -1,6 +1,8 @@
 //! Pull requests against Strimzi's manifests in `strimzi.yaml`.
 
-use ottla_review::{Class, Manifests, Options, Plan, Role, Strimzi, Tool, check_strimzi, compare, report};
+use ottla_review::{
+    Class, Manifests, Options, Plan, Pruning, Role, Strimzi, Tool, check_strimzi, compare, report,
+};
 use serde_json::{Value, json};
 
 use crate::repository::{Repository, assert_lines, assert_plan, file, shop};
@@ -332,6 +334,20 @@ fn pruning_follows_the_tool_and_the_namespace() {
     let forced =
         base().set("orders", "metadata/annotations", "{argocd.argoproj.io/sync-options: Force=true}");
     expect(&base(), &forced, &["TopicDeleted orders: Argo CD's Force=true", "Changed orders"]);
+}
+
+#[test]
+fn a_live_resource_stays_unless_the_new_side_is_complete() {
+    let live = base()
+        .only(&["main", "orders"])
+        .set("main", "metadata/uid", "a")
+        .set("orders", "metadata/uid", "b")
+        .set("orders", "metadata/finalizers", "[strimzi.io/topic-operator]")
+        .set("orders", "status/topicName", "orders");
+    expect(&live, &base().only(&["orders"]), &[]);
+
+    let options = Options { strimzi: Strimzi::Reviewed, ..Pruning::All.into() };
+    assert_plan(&plan_with(&live, &base().only(&["main"]), options), &["data-loss Strimzi topic orders"]);
 }
 
 #[test]
