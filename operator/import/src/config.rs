@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::checks::{Checks, Scope, Support};
 use crate::field::{Field, merged, object};
+use crate::variables;
 
 /// Strimzi does not pass the broker keys with these prefixes on to Kafka.
 const RESERVED_PREFIXES: [&str; 17] = [
@@ -116,7 +117,7 @@ fn is_kept(field: &Field<'_>, scope: Scope, key: &str, value: &str, checks: &dyn
             return true;
         }
         _ => match checks.support(scope, key, value) {
-            Support::Read if value.contains("${") => {
+            Support::Read if variables::substituted(value).contains("${") => {
                 field.needs_edit("Ottla has no config providers: add the key with the value of this placeholder");
             }
             Support::Read => return true,

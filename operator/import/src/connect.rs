@@ -69,7 +69,14 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
         providers.secrets(configs).into_iter().chain(mounted.map(str::to_owned)).collect();
     let rest = object([
         ("user", user(source, inventory).into()),
-        ("replicas", spec.get("replicas").integer().unwrap_or(WORKERS).into()),
+        (
+            "replicas",
+            if spec.get("replicas").exists() {
+                spec.get("replicas").integer_or_variable()
+            } else {
+                WORKERS.into()
+            },
+        ),
         ("image", spec.get("image").take()),
         ("plugins", plugins::convert(&spec)),
         ("logging", logging::convert(&spec.get("logging"))),

@@ -7,7 +7,7 @@ use api::{FileError, Place};
 use serde_json::{Map, Value};
 
 use crate::hints::{self, Hint};
-use crate::{FieldOutcome, Note};
+use crate::{FieldOutcome, Note, variables};
 
 /// The most keys of one mapping. Finding the line of a key takes time for each other key.
 const KEYS_MAX: usize = 5000;
@@ -172,8 +172,21 @@ impl<'a> Field<'a> {
         number
     }
 
+    /// Like [`Self::integer`], for a field that the result has unchanged, so that it can stay a `${VARIABLE}`.
+    pub(crate) fn integer_or_variable(&self) -> Value {
+        if self.value.as_str().is_some_and(variables::is_number) {
+            self.take()
+        } else {
+            self.integer().into()
+        }
+    }
+
     fn expect(&self, holds: bool, expected: &str) {
-        if self.exists() && !holds {
+        if !holds && variables::has_variable(self.value) {
+            self.needs_edit(format!(
+                "the result depends on the value of this variable: replace it with {expected}, and import it again"
+            ));
+        } else if self.exists() && !holds {
             self.needs_edit(format!("expected {expected}: correct the input, and import it again"));
         }
     }

@@ -24,6 +24,7 @@ mod successor;
 mod tiered_storage;
 mod topic;
 mod user;
+mod variables;
 mod yaml;
 
 use std::collections::BTreeMap;
@@ -36,6 +37,7 @@ pub use checks::{Checks, Scope, Support};
 use field::Source;
 use inventory::Inventory;
 use successor::Succession;
+use variables::StandIn;
 pub use yaml::one_line;
 
 /// What became of a field.
@@ -197,25 +199,36 @@ fn check_input(files: &[ManifestFile], sources: &[Source]) -> Result<(), FileErr
 
 /// Notes whatever Ottla would refuse in the resources, each of which comes with its source.
 fn validate<'a>(resources: impl Iterator<Item = (&'a Source, &'a Value)>, checks: &dyn Checks) {
+    let resources =
+        Vec::from_iter(resources.map(|(source, resource)| (source, resource, StandIn::new(resource))));
+
     let mut origins = Vec::new();
     let mut accepted = Vec::new();
-    for (source, resource) in resources {
-        match read_documents("", &yaml::document(resource)) {
+    let mut refusals = Vec::new();
+    for origin @ (_, _, stand_in) in &resources {
+        match read_documents("", &yaml::document(&stand_in.resource)) {
             Ok(documents) => {
-                origins.extend(documents.iter().map(|_| (source, resource)));
+                origins.extend(documents.iter().map(|_| origin));
                 accepted.extend(documents.into_iter().map(|document| document.resource));
             }
             Err(errors) => {
                 for FileError { field, message, .. } in errors {
-                    note_refusal(source, resource, Violation { path: field.unwrap_or_default(), message });
+                    refusals.push((origin, Violation { path: field.unwrap_or_default(), message }));
                 }
             }
         }
     }
+    refusals
+        .extend(checks.refusals(&accepted).into_iter().map(|(index, violation)| (origins[index], violation)));
 
-    for (index, violation) in checks.refusals(&accepted) {
-        let (source, resource) = origins[index];
-        note_refusal(source, resource, violation);
+    let assumes_nodes = resources.iter().any(|(_, _, stand_in)| stand_in.assumes_nodes());
+    for ((source, resource, stand_in), violation) in refusals {
+        let counts_brokers =
+            violation.path == "spec.replicas" || violation.path.ends_with("replication.factor");
+        let rests_on_variable = stand_in.stands_in_at(&violation.path) || (assumes_nodes && counts_brokers);
+        if !rests_on_variable {
+            note_refusal(source, resource, violation);
+        }
     }
 }
 

@@ -111,7 +111,7 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
     };
 
     let fields = object([
-        ("port", listener.get("port").integer().into()),
+        ("port", listener.get("port").integer_or_variable()),
         ("type", kind.into()),
         ("authentication", authentication),
         ("certificate", certificate(listener)),
@@ -279,7 +279,7 @@ fn broker(field: &Field<'_>, node_ids: &BTreeMap<i32, i32>) -> Option<Value> {
     let address = object([
         ("nodeId", (*node_id).into()),
         ("host", host(&field.get("advertisedHost"), &field.get("host"))),
-        ("port", field.get("advertisedPort").integer().into()),
+        ("port", field.get("advertisedPort").integer_or_variable()),
     ]);
     Some(merged([address, field.copy(&["nodePort", "loadBalancerIP", "labels", "annotations"])]))
 }

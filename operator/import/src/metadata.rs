@@ -11,6 +11,13 @@ const CLUSTER_LABEL: &str = "strimzi.io/cluster";
 const SERVER_FIELDS: [&str; 7] =
     ["creationTimestamp", "finalizers", "generation", "managedFields", "resourceVersion", "selfLink", "uid"];
 
+/// The annotations with which the operator keeps GitOps tools from deleting a PVC. A `KafkaCluster` may not set them.
+const OPERATOR_PVC_ANNOTATIONS: [(&str, &str); 3] = [
+    ("argocd.argoproj.io/compare-options", "IgnoreExtraneous"),
+    ("argocd.argoproj.io/sync-options", "Prune=false,Delete=false"),
+    ("kustomize.toolkit.fluxcd.io/prune", "disabled"),
+];
+
 /// The cluster that a pool, topic or user belongs to.
 pub(crate) fn cluster_label(source: &Source) -> Option<&str> {
     source.root().get("metadata").get("labels").get(CLUSTER_LABEL).text()
@@ -78,6 +85,27 @@ pub(crate) fn resource(source: &Source, kind: &str, name: &str, spec: Value) -> 
         ("annotations", kept("annotations")),
     ]);
     json!({"apiVersion": api::API_VERSION, "kind": kind, "metadata": metadata, "spec": spec})
+}
+
+/// The labels and annotations of the template of PVCs, without those that the operator sets on each PVC.
+pub(crate) fn from_pvc_template(template: &Field<'_>) -> Value {
+    let metadata = template.get("metadata");
+
+    let mut annotations = Vec::new();
+    for (key, field) in metadata.get("annotations").entries() {
+        let Some((_, own)) = OPERATOR_PVC_ANNOTATIONS.iter().find(|(own, _)| *own == key) else {
+            annotations.push((key, field.take()));
+            continue;
+        };
+
+        let is_own = |option: &str| own.split(',').any(|own| own == option.trim());
+        if field.peek().as_str().is_some_and(|options| options.split(',').all(is_own)) {
+            field.omit();
+        } else {
+            field.dropped(format!("the operator sets this annotation to {own} on each PVC"));
+        }
+    }
+    object([("labels", metadata.get("labels").take()), ("annotations", object(annotations))])
 }
 
 /// The labels and annotations of a Strimzi template.

@@ -65,7 +65,7 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
             json!({"offsetsTopic": offsets, "connector": format!("{a}->{b}.MirrorSourceConnector")});
         let identity = json!({"sourceAlias": a, "targetAlias": b, "takeOver": take_over});
         let delivery = object([("exactlyOnce", exactly_once.then_some(true).into())]);
-        let is_stopped = spec.get("replicas").integer() == Some(0);
+        let is_stopped = spec.get("replicas").integer_or_variable() == 0;
         let acls = connector.get("config").get("sync.topic.acls.enabled").flag().unwrap_or(true);
         let own = inventory.find(source.namespace(), &[(LINK, &name)]);
         let reset = offset_reset(mirror, &from);
@@ -331,9 +331,13 @@ fn workers(source: &Source, context: Context<'_>) -> Value {
         program: pod::Program::Mirror,
     };
 
-    let replicas = spec.get("replicas").integer().unwrap_or(WORKERS);
+    let replicas = match spec.get("replicas").integer_or_variable() {
+        Value::Null => WORKERS.into(),
+        count if count.as_i64().is_some_and(|count| count <= 0) => Value::Null,
+        count => count,
+    };
     object([
-        ("replicas", (replicas > 0).then_some(replicas).into()),
+        ("replicas", replicas),
         ("resources", pod::resources(&template.resources)),
         ("template", pod::template(&template, context)),
     ])

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::field::{Field, Source, merged, object};
 use crate::inventory::{self, CLUSTER, LEGACY_BROKERS, LEGACY_CONTROLLERS, POOL};
 use crate::selector::Context;
-use crate::{metadata, pod};
+use crate::{metadata, pod, variables};
 
 /// More nodes than a pool can have. A larger number is refused when the result is validated.
 const NODES_MAX: i32 = 1000;
@@ -65,7 +65,13 @@ pub(crate) fn convert(
         zookeeper.omit();
     }
 
-    let keeps_ids = |pool: &Pool<'_>| pool.is_broker() && pool.ids.windows(2).all(|ids| ids[0] + 1 == ids[1]);
+    // A pool whose size is a variable could grow into the IDs that follow its own.
+    let has_variable_size =
+        pools.iter().any(|pool| variables::has_variable(pool.spec.get("replicas").peek()));
+    let keeps_ids = |pool: &Pool<'_>| {
+        let are_known = !has_variable_size || pool.ids.first() == Some(&0);
+        pool.is_broker() && are_known && pool.ids.windows(2).all(|ids| ids[0] + 1 == ids[1])
+    };
     let mut taken: BTreeSet<i32> =
         pools.iter().filter(|it| keeps_ids(it)).flat_map(|it| it.ids.clone()).collect();
     let mut result = Pools::default();
@@ -78,7 +84,11 @@ pub(crate) fn convert(
                 let is_free = |first: &i32| taken.range(*first..first + pool.count.max(1)).next().is_none();
                 let first = (0..).step_by(step).skip(1).find(is_free).unwrap_or_default();
                 taken.extend(first..first + pool.count.max(1));
-                if pool.is_broker() && pool.count > 0 {
+                if pool.is_broker() && has_variable_size {
+                    pool.spec.changed(format!(
+                        "the node IDs depend on a variable in the replicas of a pool: they become {first} and up"
+                    ));
+                } else if pool.is_broker() && pool.count > 0 {
                     pool.spec.changed(format!(
                         "node IDs must be consecutive: {:?} become {first} and up",
                         pool.ids
@@ -95,7 +105,7 @@ pub(crate) fn convert(
         let [own, shared] = &pool.templates;
         let part = |name: &str| own.get(name).or(shared.get(name));
         let container = part("kafkaContainer").or(own.get("zookeeperContainer"));
-        let claim = object([("metadata", metadata::from_template(&part("persistentVolumeClaim")))]);
+        let claim = object([("metadata", metadata::from_pvc_template(&part("persistentVolumeClaim")))]);
         let template = pod::Template {
             pod: part("pod"),
             container,
@@ -110,7 +120,7 @@ pub(crate) fn convert(
         result.pools.push(object([
             ("name", pool.name.into()),
             ("roles", pool.roles.clone()),
-            ("replicas", pool.spec.get("replicas").integer().into()),
+            ("replicas", pool.spec.get("replicas").integer_or_variable()),
             ("firstNodeId", Some(first).filter(|first| *first != 0).into()),
             ("storage", merged([storage(&pool.spec.get("storage"), &mut delete_claims), claim])),
             ("resources", pod::resources(&pool.resources)),
@@ -136,7 +146,13 @@ pub(crate) fn convert(
 }
 
 fn count(spec: &Field<'_>) -> i32 {
-    spec.get("replicas").integer().unwrap_or(0).clamp(0, NODES_MAX)
+    let count = match spec.get("replicas").integer_or_variable() {
+        Value::String(variable) => {
+            variables::substituted(&variable).parse().unwrap_or(variables::ASSUMED_NODES)
+        }
+        _ => spec.get("replicas").integer().unwrap_or(0),
+    };
+    count.clamp(0, NODES_MAX)
 }
 
 /// The pools in the order of their names, in which Strimzi assigns node IDs.
@@ -286,7 +302,11 @@ fn storage<'a>(storage: &Field<'a>, delete_claims: &mut Vec<Field<'a>>) -> Value
         );
     }
 
-    if sizes.iter().any(|size| bytes(size) != bytes(&largest)) {
+    if differ(&sizes) && sizes.iter().any(variables::has_variable) {
+        storage.get("type").needs_edit(
+            "a node's volumes have one size, and a variable hides which is the largest: check storage.size",
+        );
+    } else if sizes.iter().any(|size| bytes(size) != bytes(&largest)) {
         storage.changed("a node's volumes have one size: they all get the largest");
     }
 

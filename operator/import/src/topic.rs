@@ -28,8 +28,8 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>, checks: &dyn C
 
     let spec = object([
         ("topicName", spec.get("topicName").take()),
-        ("partitions", spec.get("partitions").integer().into()),
-        ("replicas", spec.get("replicas").integer().into()),
+        ("partitions", spec.get("partitions").integer_or_variable()),
+        ("replicas", spec.get("replicas").integer_or_variable()),
         ("config", config::convert(&spec.get("config"), Scope::Topic, checks)),
         // Strimzi takes over a topic that exists.
         ("adopt", true.into()),

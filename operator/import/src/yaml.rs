@@ -2,6 +2,8 @@
 
 use serde_json::{Map, Value};
 
+use crate::variables;
+
 /// The keys that come before the others, in this order.
 const FIRST_KEYS: [&str; 14] = [
     "apiVersion",
@@ -58,7 +60,14 @@ fn write(text: &mut String, value: &Value, indent: usize) {
                 } else {
                     ": ".into()
                 });
-                write(text, inner, inner_indent);
+
+                // In quotes, the substituted number would be a string.
+                match inner.as_str().filter(|inner| variables::is_number(inner)) {
+                    Some(variable) if variables::INTEGER_KEYS.contains(&key.as_str()) => {
+                        text.extend([variable, "\n"]);
+                    }
+                    _ => write(text, inner, inner_indent),
+                }
             }
         }
         Value::Array(items) if is_block(value) => {

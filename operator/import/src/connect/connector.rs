@@ -42,7 +42,7 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
 
     config.get("name").omit();
     let class = spec.get("class").text().or(config.get("connector.class").text());
-    let tasks = spec.get("tasksMax").integer().or(config.get("tasks.max").integer());
+    let tasks = [spec.get("tasksMax"), config.get("tasks.max")].map(|field| field.integer_or_variable());
     let state = match (spec.get("state").text(), spec.get("pause").flag()) {
         (Some("paused"), _) | (None, Some(true)) => Some("Paused"),
         (Some("stopped"), _) => Some("Stopped"),
@@ -54,7 +54,7 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
     let spec = object([
         ("connect", metadata::cluster_label(source).into()),
         ("class", class.into()),
-        ("tasksMax", tasks.into()),
+        ("tasksMax", tasks.into_iter().find(|count| !count.is_null()).unwrap_or_default()),
         ("state", state.into()),
         ("autoRestart", spec.get("autoRestart").get("enabled").flag().filter(|is_on| !is_on).into()),
         ("config", object(entries.chain([("connector.plugin.version", spec.get("version").take())]))),

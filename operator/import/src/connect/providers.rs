@@ -38,7 +38,9 @@ pub(super) struct Providers<'a> {
 
 /// The provider's name and the rest of each `${NAME:REST}`.
 fn placeholders(text: &str) -> impl Iterator<Item = (&str, &str)> {
-    text.split("${").skip(1).filter_map(|start| start.split_once('}')?.0.split_once(':'))
+    let placeholders = text.split("${").skip(1).filter_map(|start| start.split_once('}')?.0.split_once(':'));
+    // `${NAME:=default}` and `${NAME:-default}` are Flux's variables.
+    placeholders.filter(|(_, rest)| !rest.starts_with(['=', '-']))
 }
 
 /// Whether a Secret is a cluster's, which `spec.secrets` refuses.

@@ -6,6 +6,7 @@ mod notes;
 mod selectors;
 mod service_accounts;
 mod successor;
+mod variables;
 
 use api::{AnyResource, FileError, ManifestFile, Violation, read_documents};
 use ottla_import::{Checks, FieldOutcome, Import, Scope, Support, strimzi};
