@@ -18,6 +18,7 @@ use crate::terminal::output::{self, SummaryFormat, counted};
 /// Report every mistake in manifests, with its file and line. Needs no cluster.
 ///
 /// Finds what the API server, the operator or the brokers would refuse if everything were applied for the first time.
+/// An input that has only Strimzi's resources is checked by Strimzi's rules.
 #[derive(Debug, Args)]
 #[command(after_help = "Exit code 3: a resource has an error. Exit code 1: a file cannot be read.
 
@@ -35,7 +36,10 @@ pub struct Check {
     /// The namespace of the resources that have none [default: default]
     #[arg(short, long, value_name = "NAME")]
     namespace: Option<String>,
-    /// Accept an input without any resource of Ottla
+    /// Check Strimzi's resources also if the input has Ottla's
+    #[arg(long)]
+    strimzi: bool,
+    /// Accept an input without any resource of Ottla or Strimzi
     #[arg(long)]
     allow_empty: bool,
     /// Output format
@@ -56,16 +60,26 @@ pub fn run(args: &Check) -> CommandResult {
     let manifests = read_rendered(&args.file, namespace, Role::Reviewed)?;
     let context = read_whole(&args.with, namespace, Role::Context)?;
 
-    if manifests.resource_count() == 0 && manifests.unreadable.is_empty() && !args.allow_empty {
+    let checks_strimzi = args.strimzi || manifests.resource_count() == 0;
+    let checked_count =
+        manifests.resource_count() + if checks_strimzi { manifests.strimzi_count() } else { 0 };
+
+    if checked_count == 0 && manifests.unreadable.is_empty() && !args.allow_empty {
         let message = format!(
-            "the input has no resource of {}: check that rendering worked, or add --allow-empty",
+            "the input has no resource of {} or of Strimzi: check that rendering worked, or add --allow-empty",
             api::API_VERSION
         );
         return Err(CommandError::new(message, ""));
     }
     note_default_namespace(namespace, &[&manifests, &context]);
 
-    let findings = review::check::check(&manifests, &context);
+    let mut findings = review::check::check(&manifests, &context);
+    if checks_strimzi {
+        findings.extend(review::check_strimzi(&manifests, &context));
+    } else if let Some(skipped) = review::skipped_strimzi_note(manifests.strimzi_count()) {
+        note(&skipped);
+    }
+
     let unreadable = manifests.unreadable.iter().map(|place| Line {
         severity: Severity::Error,
         reason: "Unreadable",
@@ -83,14 +97,14 @@ pub fn run(args: &Check) -> CommandResult {
         SummaryFormat::Text => lines.iter().map(Line::to_text).collect(),
         SummaryFormat::Json => {
             let findings = Value::from_iter(lines.iter().map(Line::to_json));
-            format!("{}\n", json!({"resources": manifests.resource_count(), "findings": findings}))
+            format!("{}\n", json!({"resources": checked_count, "findings": findings}))
         }
     });
 
     let count = |severity| lines.iter().filter(|line| line.severity == severity).count();
     note(&format!(
         "checked {}: {}, {}, {} unknown",
-        counted(manifests.resource_count(), "resource"),
+        counted(checked_count, "resource"),
         counted(count(Severity::Error), "error"),
         counted(count(Severity::Warning), "warning"),
         count(Severity::Unknown)

@@ -146,6 +146,42 @@ fn an_import_that_ottla_would_refuse_exits_with_3() {
 }
 
 #[test]
+fn an_import_does_not_refuse_variables() {
+    let cluster = strimzi_cluster("config: {log.retention.hours: '${HOURS}'}")
+        .replace("replicas: 1", "replicas: '${NODES}'")
+        .replace("1Gi", "'${DISK_SIZE}'");
+    let topic =
+        strimzi("KafkaTopic", "'${STAGE}-orders'", "replicas: 5, config: {retention.ms: '${RETENTION}'}");
+
+    let (exit, stdout, stderr) = import_text(&(cluster + &topic));
+    assert_eq!(exit, Some(0), "{stderr}");
+    assert_eq!(stdout.matches("${").count(), 5, "{stdout}");
+}
+
+#[test]
+fn a_check_skips_strimzis_resources_beside_ottlas_unless_asked() {
+    let faulty = strimzi_cluster("") + &strimzi("KafkaTopic", "orders", "replicas: 3");
+    let ottlas =
+        "---\n{apiVersion: ottla.dev/v1alpha1, kind: KafkaTopic, metadata: {name: a}, spec: {cluster: c}}\n";
+    let both = faulty.clone() + ottlas;
+
+    let dir = tempfile::tempdir().unwrap();
+    for (input, options, exit, summary) in [
+        (&faulty, [].as_slice(), 3, "checked 3 resources: 1 error"),
+        (&both, &[], 0, "3 resource(s) of Strimzi were skipped; --strimzi reviews them"),
+        (&both, &["--strimzi"], 3, "checked 4 resources: 1 error"),
+    ] {
+        fs::write(dir.path().join("f.yaml"), input).unwrap();
+        let mut command = Command::new(env!("CARGO_BIN_EXE_ottla"));
+        let output =
+            command.args(["check", "-f", "f.yaml"]).args(options).current_dir(&dir).output().unwrap();
+
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        assert!(output.status.code() == Some(exit) && stderr.contains(summary), "{stderr}");
+    }
+}
+
+#[test]
 fn an_import_keeps_only_the_configs_that_a_broker_reads() {
     let fields = "authorization: {type: simple, superUsers: [boss]}, config: {num.partitions: 4, num.io.threads: 16, \
                   num.network.threads: 3, no.such.key: 1}";
