@@ -258,8 +258,12 @@ impl<'a> Build<'a> {
     /// Kustomize takes an entry for a path unless it is a Kubernetes object.
     fn add_file_unless_inline(&mut self, directory: &str, entry: &str) -> Option<Rc<File>> {
         let inline = File::new(entry);
-        let is_inline =
-            entry.contains(['\n', '{']) && !entry.starts_with('/') && inline.parsed().error.is_none();
+
+        // Kustomize may disagree, so an object must be harmless as a path too.
+        let is_harmless = !entry.starts_with('/')
+            && !entry.contains("/..")
+            && !entry.to_ascii_lowercase().starts_with("http");
+        let is_inline = entry.contains(['\n', '{']) && is_harmless && inline.parsed().error.is_none();
         if is_inline && !inline.parsed().objects.is_empty() {
             Some(inline)
         } else {
@@ -359,7 +363,11 @@ mod tests {
             ("resources: [../../outside]", "leaves the repository"),
             ("resources: [out.yaml]", "leaves the repository"),
             ("generators: [exec.yaml]", "plug-in Exec"),
-            ("transformers: [../base]", "does not exist"),
+            ("transformers: [../base]", "is a directory"),
+            (
+                r#"transformers: ["apiVersion: builtin\nkind: HashTransformer\na: /../../../b"]"#,
+                "--allow-remote",
+            ),
             ("helmCharts: [{name: a}]", "helmCharts is not followed"),
             ("Resources: [a.yaml]", "Resources is not followed"),
         ] {

@@ -161,6 +161,9 @@ impl Recipe {
                     BYTES_MAX >> 20
                 ));
             }
+            None if tree.is_directory(&target) => {
+                self.refuse(format!("{path} is a directory: name its files"))
+            }
             None => self.refuse(format!("{path} does not exist, or Git ignores it: add it")),
         }
         None

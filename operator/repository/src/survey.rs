@@ -109,6 +109,7 @@ pub(crate) fn compare(
             continue;
         }
         survey.gaps.extend(changed_premises(pair, &name));
+        survey.gaps.extend(unexplained_move(pair, &name, new));
         survey.has_ottla |= pair.has_group("ottla.dev");
 
         let mut environment = environment(pair, name);
@@ -205,6 +206,27 @@ fn changed_premises(pair: &Pair, name: &str) -> Vec<Gap> {
     subjects.into_iter().filter(|subject| old.get(*subject) != new.get(*subject)).map(gap).collect()
 }
 
+/// The gap of an environment that has moved, although nothing in the repository says what applies it. The new place can
+/// be an archive, and then the tool prunes everything.
+fn unexplained_move(pair: &Pair, name: &str, new_tree: &Tree) -> Option<Gap> {
+    let old = pair.old.as_ref().filter(|old| old.is_root())?;
+    let new = pair.new.as_ref().filter(|new| new.is_root())?;
+    if old.key == new.key || old.key.root.recipe(new_tree, false).is_some() {
+        return None;
+    }
+
+    let cause = format!(
+        "it has moved from {}: check that the tool applies the new place, or it prunes all",
+        old.key.root.name()
+    );
+    Some(Gap {
+        environment: Some(name.to_owned()),
+        files: vec![new.declared_in.clone()],
+        cause,
+        concerns_kafka: true,
+    })
+}
+
 /// The objects from which another controller creates Kafka resources, such as Crossplane's `Object`.
 fn embedding_objects(instance: &Instance) -> BTreeMap<String, Value> {
     const UNDERSTOOD_KINDS: [&str; 7] = [
@@ -240,7 +262,7 @@ fn environment(pair: &Pair, name: String) -> Environment {
         old_name: None,
         old: pair.old.as_deref().map(side),
         new: pair.new.as_deref().map(side),
-        is_changed: true,
+        is_changed: pair.is_changed(),
         has_kafka: pair.has_kafka(),
         has_strimzi: pair.has_group("kafka.strimzi.io"),
         context: Vec::new(),
@@ -254,7 +276,6 @@ fn environment(pair: &Pair, name: String) -> Environment {
         // Either spec may be in force when Flux applies the commit.
         is_kept = old.recipe.keeps_removed_objects && new.recipe.keeps_removed_objects;
         environment.starts_pruning = old.recipe.keeps_removed_objects && !is_kept;
-        environment.is_changed = old.files() != new.files() || old.recipe.namespace != new.recipe.namespace;
         environment.old_name = Some(pairs::short_name(old)).filter(|name| *name != pairs::short_name(new));
     }
 

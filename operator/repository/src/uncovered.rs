@@ -79,6 +79,15 @@ impl<'a> Remainder<'a> {
             return Some("it is neither UTF-8 nor UTF-16: decrypt or convert it".to_owned());
         }
 
+        // Another repository can use a component, whose patches need not name what they change.
+        let unused = paths::ancestors(path).find_map(|directory| kustomize::find(self.tree, directory));
+        if let Some(unused) = unused.filter(|unused| !self.covered.contains(unused)) {
+            let mut files = self.tree.below(paths::parent(&unused)).filter_map(|path| self.tree.file(path));
+            if files.any(|file| file::hints_at_kafka(&file.text())) {
+                return Some(format!("no environment uses {unused}: {ADVICE}"));
+            }
+        }
+
         let generator = self.generators.iter().find(|generator| may_supply(path, generator))?;
         Some(format!("{generator} generates Kafka resources, and may read it: {ADVICE}"))
     }

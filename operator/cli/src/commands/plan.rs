@@ -1,9 +1,14 @@
 //! `ottla plan`: previews what applying a manifest would change on Kubernetes. The operator computes the preview, because
-//! it has the state of the cluster. With `--from`, two sets of manifests are compared instead.
+//! it has the state of the cluster. With `--from`, two sets of manifests or two states of a repository are
+//! compared instead.
 
 mod connect;
 #[cfg(feature = "review")]
+mod files;
+#[cfg(feature = "review")]
 mod offline;
+#[cfg(feature = "review")]
+mod revision;
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -20,26 +25,34 @@ use crate::terminal::output::{self, counted};
 
 /// Preview the consequences of a change: what it deletes, who loses access, and which pods restart.
 ///
-/// With --from, it compares two sets of manifests, and needs no cluster. Without it, the operator previews each
-/// KafkaCluster, including reassignments; that needs kubectl and permission to modify the clusters.
+/// With --from alone, it renders the environments of a Git repository at that revision and in the working tree, and
+/// compares them. With --from and -f, it compares two sets of manifests. Neither needs a cluster. With -f alone, the
+/// operator previews each KafkaCluster, including reassignments; that needs kubectl and permission to modify the clusters.
 #[derive(Debug, Args)]
-#[command(after_help = "Exit code 3: the change would be refused or blocked, or has what --fail-on names.
+#[command(
+    after_help = "Exit code 3: the change would be refused or blocked, or has what --fail-at or --fail-on names.
+With a revision, also if a changed file or resource is not reviewed.
 
 Examples:
+  ottla plan --from origin/main --fail-at irreversible
   ottla plan --from base.yaml -f head.yaml -o markdown --fail-on data-loss
   kubectl get ottla -A -o yaml | ottla plan --from - -f rendered/ --prune
   ottla plan -f cluster.yaml
-  ottla plan -f cluster.yaml --namespace kafka -o json")]
+  ottla plan -f cluster.yaml --namespace kafka -o json"
+)]
 pub struct Plan {
     /// The manifest, as for kubectl apply; - for standard input. With --from also a directory, and can be repeated
-    #[arg(short, long, value_name = "FILE", required = true, num_args = 1..)]
+    #[arg(short, long, value_name = "FILE", required_unless_present = "from", num_args = 1..)]
     file: Vec<PathBuf>,
-    /// The manifests before the change, or the output of kubectl get. Can be repeated
-    #[arg(long, value_name = "FILE", num_args = 1..)]
+    /// A Git revision. With -f, the manifests before the change or the output of kubectl get, and can be repeated
+    #[arg(long, value_name = "REVISION|FILE", num_args = 1..)]
     from: Vec<PathBuf>,
     #[cfg(feature = "review")]
     #[command(flatten)]
     offline: offline::Options,
+    #[cfg(feature = "review")]
+    #[command(flatten)]
+    revision: revision::RevisionOptions,
     #[command(flatten)]
     kubectl: Kubectl,
     /// Output format
@@ -61,7 +74,7 @@ enum Format {
 pub async fn run(args: Plan) -> CommandResult {
     if !args.from.is_empty() {
         #[cfg(feature = "review")]
-        return offline::run(&args);
+        return if args.file.is_empty() { revision::run(&args) } else { files::run(&args) };
         #[cfg(not(feature = "review"))]
         return Err(crate::terminal::omitted::not_built("--from"));
     }

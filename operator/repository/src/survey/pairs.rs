@@ -195,6 +195,14 @@ impl Pair {
         self.instances().last().expect("a pair has a side")
     }
 
+    /// Whether the rendered sides differ.
+    pub(super) fn is_changed(&self) -> bool {
+        let differ = |(old, new): (&Instance, &Instance)| {
+            old.files() != new.files() || old.recipe.namespace != new.recipe.namespace
+        };
+        self.old.as_deref().zip(self.new.as_deref()).is_none_or(differ)
+    }
+
     pub(super) fn has_kafka(&self) -> bool {
         self.instances().any(|instance| instance.resources().next().is_some())
     }

@@ -126,6 +126,7 @@ fn environments_are_added_removed_and_moved() {
 
     assert_eq!(names(&survey), ["-b", "*c", "+d"]);
     assert_eq!(survey.environments[1].old_name.as_deref(), Some("a"));
+    assert_eq!(unreviewed(&survey), ["c"]);
 }
 
 #[test]
@@ -149,6 +150,11 @@ fn a_changed_file_that_nothing_reads_is_not_reviewed() {
     let before = [
         ("a/kustomization.yaml", "resources: [topic.yaml]"),
         ("a/topic.yaml", TOPIC),
+        (
+            "component/kustomization.yaml",
+            "{kind: Component, patches: [{path: patches/a.json, target: {name: topic}}]}",
+        ),
+        ("component/patches/a.json", "[]"),
         ("generated/main.jsonnet", "{apiVersion: 'kafka.strimzi.io/v1'}"),
     ];
     let utf16 = String::from_iter(TOPIC.chars().flat_map(|character| [character, '\0']));
@@ -162,6 +168,7 @@ fn a_changed_file_that_nothing_reads_is_not_reviewed() {
         ("b/out.yaml", "-> ../../kafka.yaml"),
         ("current", "-> a"),
         ("elsewhere", "-> /elsewhere"),
+        ("component/patches/a.json", "[{}]"),
         ("lib/sizes.libsonnet", "{}"),
         ("generated/sizes.json", "{}"),
         ("values/production.yaml", "topics: []"),
