@@ -96,3 +96,14 @@
   accepted: true
   exit: 3
   line: [refused, policy 'baseline', minimum is 3]
+
+- title: a changed file that no kustomization lists is not reviewed
+  change: &unlisted cp base/orders.yaml staging/orders.yaml
+  exit: 3
+  line: [unknown, fleet/staging/orders.yaml, no environment reads it]
+
+- title: the label accepts what is not reviewed
+  change: *unlisted
+  accepted: true
+  exit: 0
+  line: [unknown, fleet/staging/orders.yaml, no environment reads it]

@@ -176,7 +176,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("flux", Platforms, 450, "Flux's controllers install and upgrade the example fleet, prune and restore a topic, and rebuild namespaces", &[Kubernetes, Git, Curl, Micromamba], super::platforms::flux::run),
     Stage::extra("cert-manager", Platforms, 150, "cert-manager's controllers issue and renew the certificates of listeners under traffic", &[Kubernetes, Openssl], super::platforms::cert_manager::run),
     Stage::extra("newest-kubernetes", Platforms, 150, "the chart, the quickstart and a rolling restart on Kubernetes 1.37", &[Kubernetes], super::platforms::newest_kubernetes::run),
-    Stage::gate("pull-requests", Platforms, 26, "the jobs for GitHub and GitLab on the example fleet; check and plan on 10,000 topics", &[Kubernetes, Git, Curl, ShellCheck], super::platforms::pull_requests::run),
+    Stage::gate("pull-requests", Platforms, 26, "the jobs for GitHub and GitLab on the example fleet; plans of whole repositories, and of 10,000 topics", &[Kubernetes, Git, Curl, ShellCheck], super::platforms::pull_requests::run),
     Stage::extra("gitops-lint", Platforms, 156, "the driver of Flux's library under go vet", &[Go], super::platforms::gitops_lint::run),
     Stage::gate("health-checks", Platforms, 2, "the Argo CD health checks against recorded statuses", &[Lua], super::platforms::health_checks::run),
     Stage::gate("alerts", Platforms, 4, "the alert rules under promtool, and their runbook entries", &[Prometheus], super::platforms::alerts::run),

@@ -1,5 +1,5 @@
-# Shows the plan of a pull request in the job's summary. Copy this to .github/workflows/, and plan.sh to ci/.
-# The label plan-accepted lets an intended loss pass.
+# Shows the plan of a pull request in the job's summary. Copy this to .github/workflows/.
+# The label plan-accepted lets all but a refused change pass.
 name: Kafka plan
 "on":
   pull_request:
@@ -7,11 +7,10 @@ name: Kafka plan
 permissions:
   contents: read
 env:
-  FLEET: fleet
   OTTLA_URL: https://downloads.example.com/ottla-0.5.0-x86_64-linux.tar.gz    # the version of your operator
 jobs:
   plan:
-    runs-on: ubuntu-24.04             # has kubectl
+    runs-on: ubuntu-24.04             # has Kustomize and Helm
     steps:
     - uses: actions/checkout@v5       # the merge commit, whose first parent is the target branch
       with: {fetch-depth: 2, persist-credentials: false}
@@ -22,4 +21,6 @@ jobs:
       run: |
         programs=$(mktemp -d)
         curl --fail --silent --show-error --location "$OTTLA_URL" | tar -xz --strip-components=1 -C "$programs"
-        PATH="$programs:$PATH" sh ci/plan.sh HEAD^1 "$FLEET" "$GITHUB_STEP_SUMMARY"
+        gate="--fail-at irreversible --fail-on PoolRemoved,ClusterRemoved"
+        if [ "$PLAN_ACCEPTED" = true ]; then gate=--accept-unreviewed; fi
+        PATH="$programs:$PATH" ottla plan --from HEAD^1 --strimzi --summary "$GITHUB_STEP_SUMMARY" $gate

@@ -70,8 +70,8 @@ fn install(lab: &Lab) -> Result<()> {
 
 fn review(lab: &Lab) -> Result<()> {
     let page = Page::read(lab.context, "start/pull-requests.md")?
-        .before("When the cluster is in another repository")?
-        .exits_with("--fail-on data-loss", 3)?
+        .before("Review a whole repository")?
+        .exits_with("--fail-at data-loss", 3)?
         .exits_with("ottla check", 3)?;
     Reader::new(lab)?.follow(&page)
 }

@@ -1,9 +1,10 @@
-//! The stage `pull-requests`: the shipped jobs of GitHub and GitLab on the example fleet, and the offline commands on
-//! rendered and on large input.
+//! The stage `pull-requests`: the shipped jobs of GitHub and GitLab on the example fleet, the plan of other
+//! repositories, and the offline commands on rendered and on large input.
 //!
 //! `e2e/data/gitops/pull-requests.yaml` has a pull request for each mistake that docs/start/gitops.md warns of.
 
 mod input;
+mod repositories;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -54,9 +55,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     let jobs = [
         ("GitHub", script("github.yaml", "/jobs/plan/steps/1/run")?),
         ("GitLab", script("gitlab.yaml", "/kafka-plan/script/0")?),
+        ("plan.sh", r#"PATH="$PROGRAMS:$PATH" sh ci/plan.sh HEAD^1 "$PWD/fleet" plan.md"#.to_owned()),
     ];
 
-    let tarball = tarball(context)?;
+    let programs = release(context)?;
     let requests: Vec<PullRequest> =
         yaml::from_str(&fs::read_to_string(context.root().join("e2e/data/gitops/pull-requests.yaml"))?)?;
     for request in &requests {
@@ -65,11 +67,12 @@ pub fn run(context: &Context) -> Result<Tally> {
         // The jobs differ only in how they find the target branch and the label.
         let job_count = if request.accepted || context.full() { jobs.len() } else { 1 };
         for (platform, script) in &jobs[..job_count] {
-            let output = request.run_job(platform, script, &repository, &tarball)?;
+            let output = request.run_job(platform, script, &repository, &programs)?;
             checks.check(format!("{platform}: {}", request.title), request.check(&output, &repository));
         }
     }
 
+    repositories::run(context, &programs, &mut checks)?;
     checks.check("the output of Helm, with other kinds", input::helm(context));
     checks.check("directories, empty sides and exit codes", input::exit_codes(context));
     checks.check("10,000 topics, without a network", input::large(context));
@@ -94,18 +97,18 @@ impl PullRequest {
         Ok(repository)
     }
 
-    fn run_job(&self, platform: &str, script: &str, repository: &Path, tarball: &Path) -> Result<Output> {
+    fn run_job(&self, platform: &str, script: &str, repository: &Path, programs: &Path) -> Result<Output> {
         let mut job = Command::new("bash");
         job.current_dir(repository).args(["-eo", "pipefail", "-c", script]);
-        job.env("FLEET", repository.join("fleet"))
-            .env("OTTLA_URL", format!("file://{}", tarball.display()))
-            .env("TMPDIR", repository);
+        job.env("PROGRAMS", programs)
+            .env("OTTLA_URL", format!("file://{}.tar.gz", programs.display()))
+            .env("TMPDIR", repository.join(".git"));
 
-        if platform == "GitHub" {
-            job.env("GITHUB_STEP_SUMMARY", "plan.md").env("PLAN_ACCEPTED", self.accepted.to_string());
-        } else {
+        if platform == "GitLab" {
             let labels = if self.accepted { "kafka,plan-accepted" } else { "kafka" };
             job.env("CI_MERGE_REQUEST_DIFF_BASE_SHA", "HEAD^1").env("CI_MERGE_REQUEST_LABELS", labels);
+        } else {
+            job.env("GITHUB_STEP_SUMMARY", "plan.md").env("PLAN_ACCEPTED", self.accepted.to_string());
         }
         process::run(platform, &mut job, LIMIT)
     }
@@ -122,15 +125,16 @@ impl PullRequest {
     }
 }
 
-/// A tarball with the layout of a release, and with links to the programs that a job needs.
-fn tarball(context: &Context) -> Result<PathBuf> {
+/// A directory with links to the programs that a job needs. Beside it is its tarball, with the layout of a release.
+fn release(context: &Context) -> Result<PathBuf> {
     let directory = context.scratch("tarball")?;
     fs::create_dir(directory.join("release"))?;
     std::os::unix::fs::symlink(context.cli()?, directory.join("release/ottla"))?;
     std::os::unix::fs::symlink(kubernetes::kubectl_program(context)?, directory.join("release/kubectl"))?;
+    std::os::unix::fs::symlink(kubernetes::helm(context)?, directory.join("release/helm"))?;
 
     shell(&directory, "tar -czf release.tar.gz release")?;
-    Ok(directory.join("release.tar.gz"))
+    Ok(directory.join("release"))
 }
 
 fn shell(directory: &Path, script: &str) -> Result<()> {
