@@ -103,14 +103,14 @@ macro_rules! reasons {
 
 reasons! {
     Refused {
-        TransitionRefused: "The API server refuses the update, as for an immutable field or a smaller volume.",
+        TransitionRefused: "The API server or Strimzi refuses the update, as for an immutable field or a smaller volume.",
     }
     DataLoss {
         TopicDeleted: "A topic is deleted with its records.",
-        VolumesDeleted: "A cluster is removed with `deletionPolicy: Delete`, or with its namespace.",
+        VolumesDeleted: "A cluster is removed with `deletionPolicy: Delete`, or with its namespace; or Strimzi deletes volumes.",
         SubjectDeleted: "A subject is deleted from the schema registry.",
-        NamespaceDeleted: "A namespace with Ottla's resources is pruned.",
-        CrdDeleted: "One of Ottla's CRDs is pruned.",
+        NamespaceDeleted: "A namespace with Kafka resources is pruned.",
+        CrdDeleted: "A CRD of Ottla or Strimzi is pruned.",
         RetentionShortened: "Records, tombstones or group offsets are deleted sooner.",
         CleanupPolicyChanged: "Retention or compaction starts to delete records.",
         TieringDisabled: "The records that are only in the bucket are deleted.",
@@ -142,7 +142,7 @@ reasons! {
     Disruptive {
         PodsRestart: "Nodes, registry pods, workers or tasks restart.",
         ClusterRemoved: "A cluster is removed, and its PVCs are kept.",
-        Moved: "A resource leaves an external cluster for another cluster. Nothing is deleted on either side.",
+        Moved: "A resource leaves an external cluster, or one of Strimzi, for another cluster. Nothing is deleted on either side.",
         PoolRemoved: "A pool is removed.",
         NodesRemoved: "A pool gets fewer nodes.",
         PartitionsReassigned: "A replication factor changes, or replicas may be rebalanced.",

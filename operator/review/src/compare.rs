@@ -8,6 +8,7 @@
 //!    a plan is never silent about a field.
 
 mod access;
+pub(crate) mod acls;
 mod clusters;
 mod copies;
 mod external;
@@ -22,7 +23,7 @@ mod rules;
 mod schemas;
 mod secrets;
 mod topics;
-pub(crate) mod users;
+mod users;
 mod workers;
 
 use std::collections::BTreeMap;

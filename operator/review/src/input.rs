@@ -152,7 +152,9 @@ impl Entry {
             (_, kind) if is_strimzis(&object) => Kind::from_name(kind),
             ("v1", "Secret") => Kind::Secret,
             ("v1", "Namespace") => Kind::Namespace,
-            (_, "CustomResourceDefinition") if name.ends_with(".ottla.dev") => Kind::Crd,
+            (_, "CustomResourceDefinition") if name.ends_with(".ottla.dev") || is_strimzis_crd(name) => {
+                Kind::Crd
+            }
             _ => return None,
         };
         let namespace = match kind {
@@ -380,6 +382,11 @@ impl fmt::Display for Id {
 /// Whether `path` is `outer`, or a field or an item below it.
 pub(crate) fn is_within(path: &str, outer: &str) -> bool {
     path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+}
+
+/// Whether a CRD with this name defines one of Strimzi's kinds.
+pub(crate) fn is_strimzis_crd(name: &str) -> bool {
+    name.ends_with(".kafka.strimzi.io")
 }
 
 fn is_strimzis(object: &Value) -> bool {

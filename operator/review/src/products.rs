@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::compare::Pruning;
-use crate::input::{Manifests, Tool};
+use crate::input::{Kind, Manifests, Tool, is_strimzis_crd};
 use crate::{Change, Plan, Reason, strimzi};
 
 /// How two sides are compared.
@@ -43,7 +43,11 @@ pub fn compare(old: &Manifests, new: &Manifests, context: &Manifests, options: O
         plan.notes.clear();
     }
     if options.strimzi == Strimzi::Skipped {
-        plan.notes.extend(skipped_strimzi_note(strimzi_count));
+        // CRDs are compared in the same way for both products.
+        let count_before = plan.changes.len();
+        plan.changes.retain(|change| change.kind != Kind::Crd.name() || !is_strimzis_crd(&change.name));
+
+        plan.notes.extend(skipped_strimzi_note(strimzi_count + count_before - plan.changes.len()));
         return plan;
     }
 

@@ -1,19 +1,16 @@
 //! What the User Operator does when a `KafkaUser`, or the Secret with its password, changes.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::Ipv4Addr;
+use std::collections::BTreeSet;
 
 use api::Violation;
 use security::acl::{Acl, CLUSTER_NAME, Operation, PatternType, Permission, ResourceType, WILDCARD};
-use security::{Principal, Requester};
 use serde_json::Value;
 
 use super::lines::Lines;
 use super::resource::{Resource, is_unresolved, is_unresolved_text, items, text};
 use super::side::{Cluster, Side};
 use crate::Reason;
-use crate::compare::Pair;
-use crate::compare::users::{Allowed, NarrowAcls, is_wide, resource_name};
+use crate::compare::{Pair, acls};
 
 pub(super) const ACLS: &str = "spec.authorization.acls";
 pub(super) const AUTHENTICATION_TYPE: &str = "spec.authentication.type";
@@ -236,32 +233,7 @@ fn add_password_change(users: Pair<Resource<'_>>, sides: Pair<&Side<'_>>, lines:
 }
 
 fn add_acl_changes(rules: &Pair<Rules>, lines: &mut Lines<'_>) {
-    let Pair { old, new } = rules.as_ref().map(|rules| &rules.acls);
-    let requester = Requester::new(Principal::user(OWNER), Ipv4Addr::LOCALHOST.into());
-    let mut before = Allowed::new(old);
-    let mut after = Allowed::new(new);
-    let narrow = NarrowAcls::new(old);
-
-    let removed = old.difference(new).map(|acl| match acl.permission {
-        Permission::Deny => (Reason::PermissionWidened, "is no longer denied", acl),
-        _ if after.covers(&requester, acl) => (Reason::Changed, "keeps, through another ACL,", acl),
-        _ => (Reason::PermissionLost, "loses", acl),
-    });
-    let added = new.difference(old).map(|acl| match acl.permission {
-        Permission::Deny => (Reason::PermissionLost, "is denied", acl),
-        _ if is_wide(acl) || (narrow.is_widened_by(acl) && !before.covers(&requester, acl)) => {
-            (Reason::PermissionWidened, "gains", acl)
-        }
-        _ => (Reason::Changed, "gains", acl),
-    });
-
-    // One line has all operations on a resource.
-    let mut grouped: BTreeMap<_, (Reason, Vec<String>)> = BTreeMap::new();
-    for (reason, verb, acl) in removed.chain(added) {
-        let key = (resource_name(acl), verb, reason.name());
-        grouped.entry(key).or_insert((reason, Vec::new())).1.push(format!("{:?}", acl.operation));
-    }
-    for ((resource, verb, _), (reason, operations)) in grouped {
-        lines.add(reason, ACLS, format!("{verb} {} on {resource}", operations.join(", ")));
+    for (reason, message) in acls::changes(OWNER, rules.as_ref().map(|rules| &rules.acls)) {
+        lines.add(reason, ACLS, message);
     }
 }

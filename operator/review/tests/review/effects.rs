@@ -200,3 +200,22 @@ fn every_config_of_a_topic_has_a_rule() {
     }
     assert!(compared_count > 25, "{compared_count}");
 }
+
+#[test]
+fn a_pruned_crd_of_strimzi_is_a_loss_unless_strimzi_is_skipped() {
+    let crd = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, \
+               metadata: {name: kafkatopics.kafka.strimzi.io}}";
+    let old = Repository([shop().0, Repository::parse(crd).0].concat()).read(Role::Reviewed);
+    let plan = |strimzi| {
+        compare(
+            &old,
+            &shop().read(Role::Reviewed),
+            &Manifests::default(),
+            Options { strimzi, ..Options::default() },
+        )
+    };
+
+    assert_plan(&plan(ottla_review::Strimzi::Reviewed), &["data-loss crd kafkatopics.kafka.strimzi.io"]);
+    let skipped = plan(ottla_review::Strimzi::Skipped);
+    assert!(skipped.changes.is_empty() && skipped.notes.concat().contains("--strimzi"), "{skipped:?}");
+}
