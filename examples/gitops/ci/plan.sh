@@ -4,6 +4,7 @@
 #   sh ci/plan.sh origin/main fleet plan.md
 #
 # With PLAN_ACCEPTED=true, only a change that would be refused fails.
+# With PLAN_STRIMZI=true, Strimzi's resources are reviewed even if the fleet has Ottla's too.
 set -eu
 
 usage='usage: plan.sh COMMIT FLEET MARKDOWN_FILE'
@@ -16,5 +17,8 @@ if [ "${PLAN_ACCEPTED:-}" = true ]; then
 else
     set -- --fail-at irreversible --fail-on PoolRemoved,ClusterRemoved
 fi
+if [ "${PLAN_STRIMZI:-}" = true ]; then
+    set -- "$@" --strimzi
+fi
 
-exec ottla plan --from="$commit" --directory="$fleet" --summary="$markdown" --strimzi "$@"
+exec ottla plan --from="$commit" --directory="$fleet" --summary="$markdown" "$@"
