@@ -187,6 +187,9 @@ fn not_reviewed(predecessor: Option<&Entry>, entry: &Entry, changes: &[Change]) 
         matters && change.reason == Reason::UnresolvedValue.name() && !change.field.is_empty()
     };
     let first = changes.iter().find(is_uncompared)?;
+    if changes.iter().any(|change| change.reason == Reason::NotReviewed.name()) {
+        return None;
+    }
 
     let reason = Reason::NotReviewed;
     let message =

@@ -70,6 +70,30 @@ fn plan_passes_standard_input_on_to_kubectl() {
     assert_eq!(fs::read(dir.path().join("applied")).unwrap(), utf16(LIST));
 }
 
+#[test]
+fn an_empty_file_of_a_failed_render_is_refused_also_in_a_directory() {
+    let dir = tempfile::tempdir().unwrap();
+    let write = |path: &str, text: &str| {
+        let path = dir.path().join(path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    };
+    let plan = || {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_ottla"));
+        command.args(["plan", "--from", "old", "-f", "new"]).current_dir(&dir).output().unwrap()
+    };
+    write("old/dev.yaml", LIST);
+    write("new/dev.yaml", LIST);
+
+    write("old/prod.yaml", "");
+    assert_eq!(plan().status.code(), Some(0), "an empty file that nothing replaces hides no change");
+
+    write("new/prod.yaml", "{apiVersion: v1, kind: Namespace, metadata: {name: prod}}");
+    let refused = plan();
+    assert_eq!(refused.status.code(), Some(1));
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("old/prod.yaml has no document"));
+}
+
 /// A resource of Strimzi that belongs to the cluster `shop`.
 fn strimzi(kind: &str, name: &str, spec: &str) -> String {
     format!(

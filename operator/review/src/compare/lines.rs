@@ -55,6 +55,13 @@ impl<'a> Lines<'a> {
         self.changes.last_mut().expect("a line was just added")
     }
 
+    /// Adds the line that fails a job because a change may lose records, and the input lacks what would tell.
+    pub(super) fn add_not_reviewed(&mut self, advice: &str) {
+        if !self.has_reason(Reason::NotReviewed.name()) {
+            self.add(Reason::NotReviewed, "", format!("could not be compared in full: {advice}"));
+        }
+    }
+
     pub(super) fn add_loss(
         &mut self,
         reason: Reason,

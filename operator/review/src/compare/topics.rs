@@ -12,6 +12,9 @@ use crate::fleet::OwnCluster;
 use crate::input::Entry;
 use crate::{Backup, Reason};
 
+const UNKNOWN_DEFAULT_ADVICE: &str =
+    "add its cluster with --with and without variables, or look up the topic's present value yourself";
+
 pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     let Some(resource) = lines.entry.topic() else { return };
 
@@ -122,6 +125,9 @@ fn apply(fleets: Fleets<'_>, entries: Pair<&Entry>, before: &Topic, lines: &mut 
                 let message =
                     format!("replicas become {to}, which reassigns its partitions if it has another number");
                 lines.add(Reason::DependsOnLiveState, "spec.replicas", message);
+                if to == 1 {
+                    lines.add_not_reviewed(UNKNOWN_DEFAULT_ADVICE);
+                }
             }
             Change::Set { key, value, .. } => drop(after.configs.insert(key, value)),
             Change::Reset { .. } if external::keeps(fleets, entries.new, Deletable::Configs) => {}
@@ -215,6 +221,7 @@ fn add_losses(
             let message =
                 format!("{key} changes to or from a default that is not known, which may delete records");
             lines.add(Reason::DependsOnLiveState, &field, message);
+            lines.add_not_reviewed(UNKNOWN_DEFAULT_ADVICE);
         }
     }
 }

@@ -11,6 +11,8 @@ pub enum Tool {
     Flux,
     /// Argo CD, whether it renders with Kustomize or with Helm.
     ArgoCd,
+    /// Argo CD, when the `Application` itself is deleted, and takes its resources along.
+    ArgoCdCascade,
     /// Helm, also when a `HelmRelease` of Flux runs it.
     Helm,
 }
@@ -20,13 +22,18 @@ impl Tool {
     pub fn name(self) -> &'static str {
         match self {
             Self::Flux => "Flux",
-            Self::ArgoCd => "Argo CD",
+            Self::ArgoCd | Self::ArgoCdCascade => "Argo CD",
             Self::Helm => "Helm",
         }
     }
 
     fn may_be(self, tool: Option<Self>) -> bool {
-        tool.is_none_or(|tool| tool == self)
+        // Manifests alone never show that their `Application` is deleted.
+        match (self, tool) {
+            (Self::ArgoCdCascade, None) => false,
+            (_, None) => true,
+            (_, Some(tool)) => tool == self,
+        }
     }
 }
 
@@ -40,9 +47,10 @@ impl Entry {
             }
             // Argo CD reads Helm's policy as `Delete=false`, which does not stop a prune.
             Tool::ArgoCd => self.has_sync_option("Prune=false"),
-            Tool::Helm => self.annotation("helm.sh/resource-policy") == Some("keep"),
+            Tool::ArgoCdCascade => self.has_sync_option("Delete=false") || self.has_helm_keep(),
+            Tool::Helm => self.has_helm_keep(),
         };
-        let mut candidates = [Tool::Flux, Tool::ArgoCd, Tool::Helm].into_iter();
+        let mut candidates = [Tool::Flux, Tool::ArgoCd, Tool::ArgoCdCascade, Tool::Helm].into_iter();
         candidates.find(|candidate| candidate.may_be(tool) && is_kept_by(*candidate)).map(Tool::name)
     }
 
@@ -66,8 +74,13 @@ impl Entry {
     /// The object's Argo CD sync wave. Argo CD finishes one wave before it starts the next, and
     /// prunes the highest first. To the other tools, all objects are in wave 0.
     pub(crate) fn sync_wave(&self, tool: Option<Tool>) -> i64 {
-        let wave = self.annotation("argocd.argoproj.io/sync-wave").filter(|_| Tool::ArgoCd.may_be(tool));
+        let has_waves = Tool::ArgoCd.may_be(tool) || Tool::ArgoCdCascade.may_be(tool);
+        let wave = self.annotation("argocd.argoproj.io/sync-wave").filter(|_| has_waves);
         wave.and_then(|wave| wave.trim().parse().ok()).unwrap_or(0)
+    }
+
+    fn has_helm_keep(&self) -> bool {
+        self.annotation("helm.sh/resource-policy") == Some("keep")
     }
 
     fn has_sync_option(&self, option: &str) -> bool {

@@ -219,3 +219,17 @@ fn a_pruned_crd_of_strimzi_is_a_loss_unless_strimzi_is_skipped() {
     let skipped = plan(ottla_review::Strimzi::Skipped);
     assert!(skipped.changes.is_empty() && skipped.notes.concat().contains("--strimzi"), "{skipped:?}");
 }
+
+#[test]
+fn a_deleted_application_honours_other_annotations_than_a_prune() {
+    for (annotation, class) in [
+        ("{argocd.argoproj.io/sync-options: Prune=false}", "data-loss"),
+        ("{argocd.argoproj.io/sync-options: Delete=false}", "safe"),
+        ("{helm.sh/resource-policy: keep}", "safe"),
+    ] {
+        let old = shop().set("orders", "metadata/annotations", annotation).read(Role::Reviewed);
+        let new = shop().without("orders").read(Role::Reviewed);
+        let options = Options { tool: Some(Tool::ArgoCdCascade), ..Options::default() };
+        assert_plan(&compare(&old, &new, &Manifests::default(), options), &[class]);
+    }
+}

@@ -116,7 +116,10 @@ fn partitions_and_replicas() {
 fn an_unknown_cluster_makes_its_defaults_unknown() {
     let old = shop().only(&["payments"]);
     let new = old.set("payments", RETENTION, "2592000000");
-    old.expect(&new, &["unknown …default that is not known", "unknown …--with"]);
+    old.expect(
+        &new,
+        &["unknown …default that is not known", "unknown …could not be compared", "unknown …--with"],
+    );
 
     let cluster =
         shop().only(&["main"]).set("main", "spec/config/log.retention.ms", "-1").read(Role::Context);

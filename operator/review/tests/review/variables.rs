@@ -84,3 +84,21 @@ fn a_check_says_what_it_could_not_use_of_its_cluster() {
         );
     }
 }
+
+#[test]
+fn a_change_to_a_default_that_is_not_known_is_not_reviewed() {
+    let one_day = shop().set("orders", "spec/config/retention.ms", "86400000");
+    for old in [
+        one_day.set("main", "spec/config/log.retention.ms", "'${RETENTION}'"),
+        one_day.set("main", "spec/listeners/0/type", "'${TYPE}'"),
+        one_day.only(&["orders"]),
+    ] {
+        assert!(reasons(&old, &old.set("orders", "spec/config", "null")).contains(&"NotReviewed"));
+        assert!(
+            !reasons(&old, &old.set("orders", "spec/config/retention.ms", "-1")).contains(&"NotReviewed")
+        );
+    }
+
+    let alone = one_day.only(&["orders"]);
+    assert!(reasons(&alone, &alone.set("orders", "spec/replicas", "1")).contains(&"NotReviewed"));
+}

@@ -1,6 +1,7 @@
 //! `ottla plan --from FILE -f FILE`: compares two sets of manifests. It opens no connection, and runs no program.
 
-use std::path::PathBuf;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 use api::ManifestFile;
 use review::{Manifests, Pruning, Role, Strimzi, report};
@@ -22,13 +23,17 @@ pub(super) fn run(args: &Plan) -> CommandResult {
     if !old.unreadable.is_empty() {
         return Err(file_failure(&old.unreadable, ""));
     }
-    let new = read_whole(&args.file, namespace, Role::Reviewed)?;
+    let new_files = read_tree(&args.file)?;
+    let new = Manifests::read(&new_files, namespace.unwrap_or("default"), Role::Reviewed);
+    if !new.unreadable.is_empty() {
+        return Err(file_failure(&new.unreadable, ""));
+    }
     let context = read_whole(&options.with, namespace, Role::Context)?;
 
     let strimzi = options.strimzi(old.resource_count() + new.resource_count() > 0);
     if !options.allow_empty {
         check_resources(&args.from, &old, &new, strimzi)?;
-        check_documents(&args.from, &old_files)?;
+        check_documents(&args.from, &old_files, &new_files)?;
     }
     if namespace.is_none() {
         check_namespaces(&old, &new)?;
@@ -75,7 +80,14 @@ fn check_resources(
 
 /// Refuses a file without a document that `--from` names. The shell hides the exit code of `<(render)`, and against
 /// nothing, every change looks like a harmless addition.
-fn check_documents(from: &[PathBuf], files: &[ManifestFile]) -> Result<(), CommandError> {
+///
+/// In a directory, an empty file is what a failed `render > old/prod.yaml` leaves. It counts if the old side has nothing
+/// else, or if the new side has contents in a file of that name.
+fn check_documents(
+    from: &[PathBuf],
+    files: &[ManifestFile],
+    new_files: &[ManifestFile],
+) -> Result<(), CommandError> {
     let is_named = |file: &&ManifestFile| {
         file.name == "<stdin>" || from.iter().any(|path| path.as_os_str() == file.name.as_str())
     };
@@ -84,7 +96,15 @@ fn check_documents(from: &[PathBuf], files: &[ManifestFile]) -> Result<(), Comma
         text.lines().map(str::trim).all(|line| matches!(line, "" | "---" | "...") || line.starts_with('#'))
     };
 
-    let Some(file) = files.iter().filter(is_named).find(is_blank) else { return Ok(()) };
+    let filled = new_files.iter().filter(|file| !file.bytes.is_empty());
+    let filled: BTreeSet<_> = filled.map(|file| Path::new(&file.name).file_name()).collect();
+    let has_only_empty_files = files.iter().all(|file| file.bytes.is_empty());
+    let is_failed_render = |file: &&ManifestFile| {
+        file.bytes.is_empty() && (has_only_empty_files || filled.contains(&Path::new(&file.name).file_name()))
+    };
+
+    let is_refused = |file: &&ManifestFile| (is_named(file) && is_blank(file)) || is_failed_render(file);
+    let Some(file) = files.iter().find(is_refused) else { return Ok(()) };
     let message = format!(
         "{} has no document for --from: check that rendering worked, or add --allow-empty",
         report::one_line(&file.name)
