@@ -80,7 +80,7 @@ fn an_empty_file_of_a_failed_render_is_refused_also_in_a_directory() {
     };
     let plan = || {
         let mut command = Command::new(env!("CARGO_BIN_EXE_ottla"));
-        command.args(["plan", "--from", "old", "-f", "new"]).current_dir(&dir).output().unwrap()
+        command.args(["plan", "--from", "old", "-f", "new", "-n", "shop"]).current_dir(&dir).output().unwrap()
     };
     write("old/dev.yaml", LIST);
     write("new/dev.yaml", LIST);
