@@ -209,6 +209,12 @@ impl Team {
             TOPIC if messages.contains("add partitions on the cluster that accepts its writes") => {
                 Some(Remedy::Commit(vec![json!({"partitions": null})]))
             }
+            // The team confirms the state that its manifest names, so the ledger's record of that request still applies.
+            TOPIC if reason == "RecoveryPointSuperseded" => {
+                let (_, advice) = messages.split_once("set spec.restore.supersedes to \"")?;
+                let (id, _) = advice.split_once('"')?;
+                Some(Remedy::Commit(vec![json!({"restore": {"supersedes": id}})]))
+            }
             _ if messages.contains("adopt") => {
                 Some(Remedy::Commit(vec![json!({"adopt": true, "restore": null})]))
             }
