@@ -84,7 +84,7 @@
   before: &both (PRODUCT=ottla; topic a $MONTH | put a/a.yaml); (PRODUCT=strimzi; topic b $MONTH | put b/b.yaml)
   change: shorten b/b.yaml
   exit: 0
-  lines: [["In b: ", Strimzi]]
+  lines: [["In b: ", Strimzi], ["Reviewed: a (unchanged)."], ["Not reviewed without --strimzi: b."]]
 
 - title: --strimzi reviews both products
   before: *both
@@ -166,7 +166,82 @@
   exit: 3
   lines: [[data-loss, topic orders, deleted]]
 
+- title: Prune=false does not protect against the removal of the Application
+  before: |
+    plain
+    sed -i 's|{name: orders|&, annotations: {argocd.argoproj.io/sync-options: Prune=false}|' kafka/orders.yaml
+    application 'source: {path: kafka}' | put argo/shop.yaml
+  change: rm argo/shop.yaml
+  exit: 3
+  lines: [[data-loss, topic orders]]
+
 # Ways to hide a change.
+- title: an environment that another one patches, beside a change that shows in both
+  before: |
+    overlays
+    echo "patches: [{target: {name: orders}, patch: '- {op: add, path: /spec/config/retention.ms, value: 1000}'}]" \
+      >>production/eu/kustomization.yaml
+  change: "shorten kafka/orders.yaml; sed -i 's/partitions: 3/partitions: 6/' kafka/payments.yaml"
+  exit: 3
+  lines: [[data-loss, "kafka: ", topic orders, 30 d -> 1 h]]
+
+- title: a topic that moves between two bases makes no noise
+  before: |
+    overlays
+    put more/kustomization.yaml 'resources: [other.yaml]'
+    topic other $MONTH | put more/other.yaml
+    echo '- ../../more' >>production/eu/kustomization.yaml
+  change: |
+    mv kafka/orders.yaml more
+    put kafka/kustomization.yaml 'resources: [payments.yaml]'
+    put more/kustomization.yaml 'resources: [orders.yaml, other.yaml]'
+  exit: 0
+  lines: [[No changes.]]
+
+- title: a template that no render reaches, beside a new topic
+  before: &unreached |
+    chart
+    put chart/templates/_helpers.tpl '{{ define "retention" }}{{ .Values.audit.retention | default "'$MONTH'" }}{{ end }}'
+    put chart/templates/audit.yaml '{{ if .Values.audit.enabled }}{{ if eq .Release.Namespace "production" }}' \
+      "$(topic audit '{{ include "retention" . | quote }}')" '{{ end }}{{ end }}'
+    echo 'audit: {enabled: true}' >>chart/values.yaml
+    put chart/values-common.yaml "audit: {retention: '$MONTH'}" 'topics:' '  orders: "604800000"'
+  change: "rm chart/templates/audit.yaml; echo '  new: \"1000\"' >>chart/values-production.yaml"
+  exit: 3
+  lines: [[unknown, chart/templates/audit.yaml, no render shows it]]
+
+- title: a named template that no render reaches
+  before: *unreached
+  change: shorten chart/templates/_helpers.tpl
+  exit: 3
+  lines: [[unknown, _helpers.tpl, no render shows it]]
+
+- title: a value that no render shows, beside a new topic in the same file
+  before: *unreached
+  change: "shorten chart/values-common.yaml; echo '  new: \"1000\"' >>chart/values-common.yaml"
+  exit: 3
+  lines: [[unknown, chart/values-common.yaml, the value audit.retention]]
+
+- title: a comment, a chart's version and a new topic make no noise
+  before: *unreached
+  change: |
+    printf '%s\n' '# A comment.' '{{/* Another one. */}}' >>chart/templates/audit.yaml
+    echo '{{ define "other" }}{{ end }}' >>chart/templates/_helpers.tpl
+    sed -i s/1.0.0/1.0.1/ chart/Chart.yaml
+    echo '  new: "1000"' >>chart/values-common.yaml
+  exit: 0
+  lines: [[safe, topic new]]
+
+- title: a values file that fits another chart better
+  before: |
+    chart
+    put web/Chart.yaml 'apiVersion: v2' 'name: web' 'version: 1.0.0'
+    put web/values.yaml 'image: a' 'replicas: 1'
+    put environments/eu.yaml 'image: b' 'replicas: 2' "topics: {orders: '$MONTH'}"
+  change: shorten environments/eu.yaml
+  exit: 3
+  lines: [[unknown, environments/eu.yaml, the value topics.orders]]
+
 - title: a hidden directory, and names with a dash and a newline
   before: |
     directory=$(printf -- '-x/.a\n::b')

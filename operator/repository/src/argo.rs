@@ -81,7 +81,7 @@ pub(crate) fn application_set(id: &ObjectId, spec: &Value, surroundings: &Surrou
 
         for pattern in patterns.into_iter().filter(|pattern| !pattern.is_empty()) {
             let files = Vec::from_iter(tree.below(&fixed_directory(pattern)));
-            recipe.may_hide_kafka |= files.iter().any(|path| suggests_kafka(tree, path, surroundings));
+            recipe.may_hide_kafka |= files.iter().any(|path| kustomize::suggests_kafka(tree, path));
             if has_options || !spec["templatePatch"].is_null() {
                 recipe.inputs.extend(files.into_iter().cloned());
             }
@@ -100,16 +100,6 @@ pub(crate) fn application_set(id: &ObjectId, spec: &Value, surroundings: &Surrou
 
     recipe.inputs.retain(|path| !paths::is_document(path));
     recipe
-}
-
-/// Whether a file has Kafka resources, or is a kustomization whose bases have some.
-fn suggests_kafka(tree: &Tree, path: &str, surroundings: &Surroundings<'_>) -> bool {
-    if !kustomize::is_file_name(path) {
-        return !paths::is_document(path) && tree.follow(path).is_some_and(|file| file.mentions_resource());
-    }
-    let mut recipe = Recipe::default();
-    Build::new(tree, &mut recipe, surroundings.allows_remote).existing(paths::parent(path), &Value::Null);
-    recipe.suggests_kafka(tree)
 }
 
 /// The part of a path before its first template or wildcard.

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::cell::OnceCell;
+use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 use std::rc::Rc;
 use std::sync::LazyLock;
@@ -22,8 +23,11 @@ static KAFKA_RESOURCE: LazyLock<Regex> = LazyLock::new(|| {
 static DEPLOYER: LazyLock<Regex> =
     LazyLock::new(|| expression(r"(kustomize|helm)\.toolkit\.fluxcd\.io/v|argoproj\.io/v"));
 static KAFKA_WORD: LazyLock<Regex> = LazyLock::new(|| expression("(?i)kafka|strimzi|ottla|topic"));
+/// A client's setting with the addresses of brokers, such as `KAFKA_BROKERS: main:9092`.
+static BOOTSTRAP_SETTING: LazyLock<Regex> =
+    LazyLock::new(|| expression(r"(?i)[\w.-]*(brokers?|bootstrap[\w.-]*)\W+(value\W+)?([\w.-]+:\d{4,5},?)+"));
 
-fn expression(text: &str) -> Regex {
+pub(crate) fn expression(text: &str) -> Regex {
     Regex::new(text).expect("the expression is valid")
 }
 
@@ -77,7 +81,14 @@ impl File {
 
     /// Whether the text has the API group or the kind of a resource of Ottla or Strimzi.
     pub(crate) fn mentions_resource(&self) -> bool {
-        *self.mentions_resource.get_or_init(|| KAFKA_RESOURCE.is_match(&self.text()))
+        *self.mentions_resource.get_or_init(|| KAFKA_RESOURCE.is_match(&self.text()) && !self.is_test_suite())
+    }
+
+    /// Whether it is a suite of helm-unittest, which names kinds only in its assertions.
+    fn is_test_suite(&self) -> bool {
+        let text = self.text();
+        let is_suite = |suite: Value| suite["tests"][0]["asserts"].is_array();
+        text.contains("asserts") && self.document().is_ok_and(is_suite) && self.parsed().objects.is_empty()
     }
 
     /// Whether the text has the API group of an object that deploys others.
@@ -151,7 +162,7 @@ impl ObjectId {
 
 /// Whether a text has a word that suggests Kafka. This is all that can be known of a remote chart or base.
 pub(crate) fn hints_at_kafka(text: &str) -> bool {
-    KAFKA_WORD.is_match(text)
+    KAFKA_WORD.is_match(text) && KAFKA_WORD.is_match(&BOOTSTRAP_SETTING.replace_all(text, ""))
 }
 
 /// Whether an object is Ottla's or Strimzi's. One with a mistyped group counts, so that the review can refuse it.
@@ -173,6 +184,31 @@ pub(crate) fn text(value: &Value) -> &str {
 /// A string that is not empty.
 pub(crate) fn given(value: &Value) -> Option<&str> {
     value.as_str().filter(|text| !text.is_empty())
+}
+
+/// The field at a path of keys.
+pub(crate) fn at<'a>(value: &'a Value, path: &[String]) -> Option<&'a Value> {
+    path.iter().try_fold(value, |value, key| value.get(key))
+}
+
+/// The paths at which two values differ, at most `depth` keys long. A list, or a field of only one side, is one path.
+pub(crate) fn changed_fields(old: &Value, new: &Value, depth: usize) -> Vec<Vec<String>> {
+    if old == new {
+        return Vec::new();
+    }
+    if depth == 0 || !old.is_object() || !new.is_object() {
+        return vec![Vec::new()];
+    }
+
+    let mut paths = Vec::new();
+    for key in BTreeSet::from_iter(fields(old).chain(fields(new)).map(|(key, _)| key)) {
+        let below = match (old.get(key), new.get(key)) {
+            (Some(old), Some(new)) => changed_fields(old, new, depth - 1),
+            _ => vec![Vec::new()],
+        };
+        paths.extend(below.into_iter().map(|path| [vec![key.clone()], path].concat()));
+    }
+    paths
 }
 
 /// The items of a list; none for any other value.

@@ -27,6 +27,9 @@ const RELEASE_FIELDS: &str = "chart values valuesFrom releaseName targetNamespac
 const IGNORED_BY_DEFAULT: &str = ".github/\n.circleci/\n.travis.yml\n.gitlab-ci.yml\nappveyor.yml\n.drone.yml\n\
     cloudbuild.yaml\ncodeship-services.yml\ncodeship-steps.yml\n.goreleaser.yml\n.sops.yaml\n.flux.yaml";
 
+/// The annotation with which Kustomize leaves an object out of its output.
+const LOCAL_CONFIG: &str = "config.kubernetes.io/local-config";
+
 pub(crate) fn kustomization(id: &ObjectId, spec: &Value, surroundings: &mut Surroundings<'_>) -> Recipe {
     let tree = surroundings.tree;
     let mut recipe = Recipe::new(&paths::join("", text(&spec["path"])));
@@ -53,7 +56,11 @@ pub(crate) fn kustomization(id: &ObjectId, spec: &Value, surroundings: &mut Surr
         Build::new(tree, &mut recipe, surroundings.allows_remote).existing(&directory, &edits);
     } else {
         let resources = generated_resources(tree, &directory, &rules);
-        if is_edited || resources.iter().any(|path| tree.is_directory(path)) {
+        let needs_build = |path: &String| {
+            tree.is_directory(path)
+                || tree.follow(path).is_some_and(|file| file.text().contains(LOCAL_CONFIG))
+        };
+        if is_edited || resources.iter().any(needs_build) {
             Build::new(tree, &mut recipe, surroundings.allows_remote)
                 .generated(&directory, &resources, &edits);
         } else {
@@ -163,6 +170,13 @@ fn source(
     recipe.premises.insert("the source or its revision".to_owned(), origin);
 
     if kind != "GitRepository" || !surroundings.may_be_this_repository(text(&spec["url"])) {
+        // An artifact or a bucket is often made from this repository, and then has its paths.
+        let may_be_copy = matches!(kind, "OCIRepository" | "Bucket" | "ExternalArtifact");
+        if may_be_copy && !recipe.directory.is_empty() {
+            recipe.may_hide_kafka |=
+                tree.below(&recipe.directory).any(|path| kustomize::suggests_kafka(tree, path));
+        }
+
         recipe.is_remote = true;
         recipe.refuse(format!("its source is a remote {kind}: render it yourself, and compare with -f"));
         return None;

@@ -41,6 +41,16 @@ pub(crate) fn is_file_name(path: &str) -> bool {
     FILE_NAMES.contains(&paths::name(path))
 }
 
+/// Whether a file has Kafka resources, or is a kustomization whose bases have some.
+pub(crate) fn suggests_kafka(tree: &Tree, path: &str) -> bool {
+    if !is_file_name(path) {
+        return !paths::is_document(path) && tree.follow(path).is_some_and(|file| file.mentions_resource());
+    }
+    let mut recipe = Recipe::default();
+    Build::new(tree, &mut recipe, false).existing(paths::parent(path), &Value::Null);
+    recipe.suggests_kafka(tree)
+}
+
 /// The fields of `edits` that set something.
 pub(crate) fn without_empty_fields(edits: &Value) -> Value {
     let is_set = |value: &Value| !value.is_null() && *value != "" && *value != json!([]);

@@ -1,6 +1,9 @@
 //! The environments of both sides in pairs, and what a review of those pairs leaves out.
 
+mod bases;
+mod charts;
 mod context;
+mod needs;
 mod pairs;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,6 +21,7 @@ use crate::roots::Root;
 use crate::tree::Tree;
 use crate::uncovered::Remainder;
 use crate::{Error, paths};
+use needs::Needs;
 use pairs::Pair;
 
 /// A repository before and after a change.
@@ -48,6 +52,8 @@ pub struct Environment {
     pub is_changed: bool,
     /// Whether either side has a Kafka resource. If not, it can still remove a namespace or a CRD.
     pub has_kafka: bool,
+    /// Whether either side has a resource of Ottla.
+    pub has_ottla: bool,
     /// Whether either side has a resource of Strimzi.
     pub has_strimzi: bool,
     /// The Kafka resources of the other environments that can be in the same Kubernetes cluster.
@@ -80,6 +86,12 @@ pub struct Gap {
     pub concerns_kafka: bool,
 }
 
+impl Gap {
+    fn for_file(path: &str, cause: String) -> Self {
+        Self { environment: None, files: vec![path.to_owned()], cause, concerns_kafka: true }
+    }
+}
+
 /// Both sides, and the paths at which they differ.
 struct Sides<'a> {
     old: &'a Tree,
@@ -97,22 +109,29 @@ pub(crate) fn compare(
     let old_instances = discovery::discover(old, settings, &sides.changed, renderer)?;
     let new_instances = discovery::discover(new, settings, &sides.changed, renderer)?;
     let mut pairs = pairs::pair(old_instances, new_instances, &sides, settings, renderer);
+    pairs.extend(bases::with_hidden_changes(&pairs, &sides, settings, renderer));
 
-    let mut survey = Survey { gaps: uncovered_files(&pairs, &sides, &settings.scope), ..Survey::default() };
+    let needs = Needs::new(&pairs);
+    let mut survey =
+        Survey { gaps: uncovered_files(&pairs, &sides, &needs, &settings.scope), ..Survey::default() };
     pairs.retain(|pair| pair.instances().any(|instance| instance.is_in(&settings.scope)));
     drop_incomplete_charts(&mut pairs);
 
+    let mut unshown = charts::unshown_changes(&pairs, &sides, &settings.scope, renderer);
+    unshown.retain(|gap| survey.gaps.iter().all(|other| other.files != gap.files));
+    survey.gaps.extend(unshown);
+
     let neighbours = context::Neighbours::new(&pairs);
     for (index, (pair, name)) in pairs.iter().zip(pairs::names(&pairs)).enumerate() {
-        if let Some(gap) = failure(pair, &name, &sides) {
+        if let Some(gap) = failure(pair, &name, &sides, &needs) {
             survey.gaps.extend((gap.concerns_kafka || !gap.files.is_empty()).then_some(gap));
             continue;
         }
-        survey.gaps.extend(changed_premises(pair, &name));
+        survey.gaps.extend(changed_premises(pair, &name, &needs));
         survey.gaps.extend(unexplained_move(pair, &name, new));
-        survey.has_ottla |= pair.has_group("ottla.dev");
 
         let mut environment = environment(pair, name);
+        survey.has_ottla |= environment.has_ottla;
         if environment.is_changed {
             environment.context = neighbours.files(index);
         }
@@ -125,7 +144,7 @@ pub(crate) fn compare(
     Ok(survey)
 }
 
-fn uncovered_files(pairs: &[Pair], sides: &Sides<'_>, scope: &str) -> Vec<Gap> {
+fn uncovered_files(pairs: &[Pair], sides: &Sides<'_>, needs: &Needs, scope: &str) -> Vec<Gap> {
     let old_inputs = pairs.iter().flat_map(|pair| &pair.old).flat_map(|instance| &instance.recipe.inputs);
     let new_inputs = pairs.iter().flat_map(|pair| &pair.new).flat_map(|instance| &instance.recipe.inputs);
     let old = Remainder::new(sides.old, old_inputs.collect());
@@ -137,8 +156,8 @@ fn uncovered_files(pairs: &[Pair], sides: &Sides<'_>, scope: &str) -> Vec<Gap> {
             || (paths::name(path) == ".gitattributes" && paths::is_within(scope, paths::parent(path)))
     };
     let gap = |path: &String| {
-        let cause = new.concern(path, sides.old).or_else(|| old.concern(path, sides.new))?;
-        Some(Gap { environment: None, files: vec![path.clone()], cause, concerns_kafka: true })
+        let cause = new.concern(path, sides.old).or_else(|| old.concern(path, sides.new));
+        cause.map(|cause| Gap::for_file(path, cause)).or_else(|| needs.changed_variable(path, sides))
     };
     sides.changed.iter().filter(applies).filter_map(gap).collect()
 }
@@ -158,7 +177,7 @@ fn drop_incomplete_charts(pairs: &mut Vec<Pair>) {
 }
 
 /// The gap of an environment that cannot be rendered on one of its sides.
-fn failure(pair: &Pair, name: &str, sides: &Sides<'_>) -> Option<Gap> {
+fn failure(pair: &Pair, name: &str, sides: &Sides<'_>, needs: &Needs) -> Option<Gap> {
     let [old_failure, new_failure] =
         [&pair.old, &pair.new].map(|side| side.as_ref().and_then(|instance| instance.failure()));
     let cause = match (old_failure, new_failure) {
@@ -172,8 +191,11 @@ fn failure(pair: &Pair, name: &str, sides: &Sides<'_>) -> Option<Gap> {
         files.push(pair.latest().declared_in.clone());
     }
 
-    let suggests_kafka = |side: &Option<_>, tree| {
-        side.as_deref().is_some_and(|instance: &Instance| instance.recipe.suggests_kafka(tree))
+    let suggests_kafka = |side: &Option<_>, tree: &Tree| {
+        let is_needed = |path: &String| tree.file(path).is_some_and(|file| needs.is_met_by(path, file));
+        side.as_deref().is_some_and(|instance: &Instance| {
+            instance.recipe.suggests_kafka(tree) || instance.recipe.inputs.iter().any(is_needed)
+        })
     };
     let concerns_kafka = pair.has_kafka()
         || pair.instances().any(|instance| instance.deploys_kafka)
@@ -183,9 +205,14 @@ fn failure(pair: &Pair, name: &str, sides: &Sides<'_>) -> Option<Gap> {
 }
 
 /// The gaps of a rendered environment: what has changed, but does not show in its Kafka resources.
-fn changed_premises(pair: &Pair, name: &str) -> Vec<Gap> {
+fn changed_premises(pair: &Pair, name: &str, needs: &Needs) -> Vec<Gap> {
     let [mut old, mut new] =
         [&pair.old, &pair.new].map(|side| side.as_deref().map(embedding_objects).unwrap_or_default());
+
+    // A new supplier takes nothing away.
+    old.extend(pair.old.iter().flat_map(|instance| needs.suppliers(instance)));
+    let suppliers = pair.new.iter().flat_map(|instance| needs.suppliers(instance));
+    new.extend(suppliers.filter(|(subject, _)| old.contains_key(subject)));
 
     // The premises of two tools cannot be compared.
     if let (Some(old_instance), Some(new_instance)) = (&pair.old, &pair.new)
@@ -264,6 +291,7 @@ fn environment(pair: &Pair, name: String) -> Environment {
         new: pair.new.as_deref().map(side),
         is_changed: pair.is_changed(),
         has_kafka: pair.has_kafka(),
+        has_ottla: pair.has_group("ottla.dev"),
         has_strimzi: pair.has_group("kafka.strimzi.io"),
         context: Vec::new(),
         tool: pair.instances().find_map(|instance| instance.recipe.tool),

@@ -1,10 +1,17 @@
 //! The changed files that no environment reads, but that may still affect Kafka resources.
 
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
+
+use regex::Regex;
 
 use crate::file::{self, BYTES_MAX, File};
+use crate::glob::{self, Dialect};
+use crate::roots::Root;
 use crate::tree::{Entry, Tree};
 use crate::{kustomize, paths};
+
+const ADVICE: &str = "render it yourself, and compare with -f";
 
 /// The extensions of each language that generates manifests. Any of its files can supply a value to any other.
 const LANGUAGES: [&[&str]; 8] = [
@@ -24,13 +31,19 @@ pub(crate) struct Remainder<'a> {
     covered: BTreeSet<&'a String>,
     /// The unread files that have Kafka resources, such as templates.
     generators: Vec<&'a String>,
+    /// The files with which a tool that is not followed installs Kafka resources, such as a helmfile.
+    installers: Vec<&'a String>,
 }
 
 impl<'a> Remainder<'a> {
     pub(crate) fn new(tree: &'a Tree, covered: BTreeSet<&'a String>) -> Self {
         let generators =
             tree.below("").filter(|path| !covered.contains(path) && has_resource(tree, path)).collect();
-        Self { tree, covered, generators }
+
+        // Skaffold's file looks like a Kubernetes object, so its directory seems to read it.
+        let is_unread = |path: &&String| !covered.contains(path) || paths::name(path).starts_with("skaffold");
+        let installers = tree.below("").filter(is_unread).filter(|path| is_installer(tree, path)).collect();
+        Self { tree, covered, generators, installers }
     }
 
     /// Why a changed path needs a review that it does not get on this side. `other` is the other side.
@@ -42,6 +55,9 @@ impl<'a> Remainder<'a> {
             let before = other.file(path).map(|file| rewriting_attributes(file)).unwrap_or_default();
             let cause = "it can make a checkout differ from the commit: check which manifests it matches";
             return (!rewriting_attributes(file).is_subset(&before)).then(|| cause.to_owned());
+        }
+        if self.installers.contains(&path) {
+            return Some(format!("it installs Kafka resources with a tool that is not followed: {ADVICE}"));
         }
         if self.covered.contains(path) {
             return None;
@@ -58,8 +74,6 @@ impl<'a> Remainder<'a> {
     }
 
     fn file_concern(&self, path: &str, file: &File) -> Option<String> {
-        const ADVICE: &str = "render it yourself, and compare with -f";
-
         if paths::is_document(path) {
             return None;
         }
@@ -86,6 +100,18 @@ impl<'a> Remainder<'a> {
             if files.any(|file| file::hints_at_kafka(&file.text())) {
                 return Some(format!("no environment uses {unused}: {ADVICE}"));
             }
+        }
+
+        let is_input = |installer: &&&String| {
+            let is_helmfile = installer.contains("helmfile");
+            let is_beside = paths::parent(path) == paths::parent(installer);
+            names(self.tree, installer, path)
+                || (is_helmfile && paths::extension(path) == "gotmpl")
+                || (path.contains("helmfile") && names(self.tree, path, installer))
+                || (is_beside && language(path).is_some() && language(path) == language(installer))
+        };
+        if let Some(installer) = self.installers.iter().find(is_input) {
+            return Some(format!("{installer} installs Kafka resources, and may read it: {ADVICE}"));
         }
 
         let generator = self.generators.iter().find(|generator| may_supply(path, generator))?;
@@ -117,11 +143,52 @@ fn has_resource(tree: &Tree, path: &str) -> bool {
     !paths::is_document(path) && tree.file(path).is_some_and(|file| file.mentions_resource())
 }
 
+/// Whether a file points at a chart or a directory with Kafka resources. The hidden files of CI only test them.
+fn is_installer(tree: &Tree, path: &str) -> bool {
+    static TARGET: LazyLock<Regex> = LazyLock::new(|| {
+        let key = r#"(?i)(?-u:\b)(chart(?:_?path|_ref)?|paths?|dir)["']?\s*[:=][-\[\s"']*"#;
+        file::expression(&format!(r"{key}(?:\$?\{{[^/\n]*\}}/)?([\w./-]+)"))
+    });
+
+    let is_settings = (paths::is_manifest(path) || language(path).is_some()) && !path.starts_with('.');
+    let Some(file) = tree.file(path).filter(|_| is_settings) else { return false };
+    let text = file.text();
+
+    let has_kafka = |target: &str| {
+        let directory = paths::join(paths::parent(path), target);
+        let recipe = Root::Directory(directory).recipe(tree, false);
+        recipe.is_some_and(|recipe| recipe.suggests_kafka(tree))
+    };
+
+    // Linters and bots list paths too, but deploy nothing.
+    let deploys_paths = language(path).is_some() || paths::name(path).starts_with("skaffold");
+    let settings = TARGET.captures_iter(&text).map(|found| found.extract().1);
+    let settings = settings.filter(|[key, _]| deploys_paths || key.starts_with("chart"));
+    let targets = BTreeSet::from_iter(settings.map(|[_, target]| target));
+
+    (path.contains("helmfile") && file::hints_at_kafka(&text)) || targets.into_iter().any(has_kafka)
+}
+
+/// Whether the file `source` has the relative path of another. A template or a variable in it stands for any text.
+fn names(tree: &Tree, source: &str, path: &str) -> bool {
+    static PLACEHOLDER: LazyLock<Regex> = LazyLock::new(|| file::expression(r"\{\{.*?\}\}|\$\{.*?\}"));
+    static FILE_NAME: LazyLock<Regex> = LazyLock::new(|| file::expression(r"[\w./*-]+\.\w+"));
+
+    let text = tree.file(source).map(|file| file.text()).unwrap_or_default();
+    FILE_NAME.find_iter(&PLACEHOLDER.replace_all(&text, "*")).any(|name| {
+        let pattern = paths::join(paths::parent(source), name.as_str());
+        pattern == path
+            || (pattern.contains('*')
+                && glob::compile(&pattern, Dialect::ArgoCd).is_some_and(|pattern| pattern.is_match(path)))
+    })
+}
+
+fn language(path: &str) -> Option<usize> {
+    LANGUAGES.iter().position(|extensions| extensions.contains(&paths::extension(path).as_str()))
+}
+
 /// Whether a generator may read a file: one of its language anywhere, or data in or below its directory.
 fn may_supply(path: &str, generator: &str) -> bool {
-    let language = |path: &str| {
-        LANGUAGES.iter().position(|extensions| extensions.contains(&paths::extension(path).as_str()))
-    };
     if language(generator).is_some() && language(path) == language(generator) {
         return true;
     }

@@ -375,9 +375,81 @@ fn a_change_that_is_not_followed_is_not_reviewed() {
 }
 
 #[test]
+fn a_change_of_what_a_resource_needs_is_not_reviewed() {
+    let user = "{apiVersion: ottla.dev/v1alpha1, kind: KafkaUser, metadata: {name: a, namespace: shop}, \
+                spec: {quota: '${QUOTA}', password: {secretKeyRef: {name: login, key: p}}}}";
+    let object = |kind: &str, name: &str, spec: &str| {
+        format!("{{apiVersion: example.com/v1, kind: {kind}, metadata: {{name: {name}}}, spec: {{{spec}}}}}")
+    };
+    let oci = |path: &str| flux("a", &format!("path: {path}")).replace("GitRepository", "OCIRepository");
+
+    // Each file has a version that matters, and one that does not.
+    for (path, needed, other) in [
+        ("remote/a.yaml", object("Namespace", "shop", ""), object("Namespace", "web", "")),
+        ("remote/a.yaml", object("Secret", "login", ""), object("Secret", "p", "")),
+        ("b/a.yaml", object("SealedSecret", "login", ""), object("SealedSecret", "web", "")),
+        (
+            "b/a.yaml",
+            object("ExternalSecret", "a", "target: {name: login}"),
+            object("ExternalSecret", "a", ""),
+        ),
+        ("b/a.yaml", object("FluxInstance", "flux", "sync: {path: a}"), object("FluxInstance", "flux", "")),
+        ("b/a.yaml", oci("./users"), oci("./")),
+        ("production.env", "export QUOTA=1".to_owned(), "OTHER_QUOTA=1".to_owned()),
+    ] {
+        let fails = |old: &str, new: &str| {
+            let remote = ("remote/kustomization.yaml", "resources: [a.yaml, 'https://example.invalid/a']");
+            let before = [("users/a.yaml", user), remote, (path, old)];
+            !unreviewed(&survey(&before, &[(path, new)])).is_empty()
+        };
+        assert!(fails(&needed, REMOVED), "{needed}");
+        assert!(!fails(&needed, &needed), "{needed}");
+        assert!(!fails(&other, REMOVED), "{other}");
+    }
+
+    let sealed = object("SealedSecret", "login", "");
+    assert!(survey(&[], &[("a/user.yaml", user), ("a/secret.yaml", &sealed)]).gaps.is_empty());
+}
+
+#[test]
+fn the_files_of_a_tool_that_installs_a_chart_are_not_reviewed() {
+    let before = [
+        ("chart/Chart.yaml", CHART),
+        ("chart/templates/a.yaml", TOPIC),
+        (
+            "deploy/helmfile.yaml",
+            "releases: [{chart: ../chart, values: ['sizes/{{ .Environment.Name }}.yaml']}]",
+        ),
+    ];
+
+    for (path, contents, fails) in [
+        ("deploy/helmfile.yaml", REMOVED, true),
+        ("deploy/sizes/eu.yaml", "a: 1", true),
+        ("eu.yaml.gotmpl", "a: 1", true),
+        ("main.tf", "chart = \"${path.module}/chart\"", true),
+        ("deploy/other.yaml", "a: 1", false),
+        ("web/helmfile.yaml", "releases: [{chart: bitnami/nginx}]", false),
+        ("renovate.json", r#"{"paths": ["chart/**"]}"#, false),
+        ("chart/tests/a_test.yaml", "tests: [{asserts: [{isAPIVersion: {of: ottla.dev/v1alpha1}}]}]", false),
+    ] {
+        assert_eq!(unreviewed(&survey(&before, &[(path, contents)])), Vec::from_iter(fails.then_some(path)));
+    }
+}
+
+#[test]
+fn flux_builds_a_directory_with_a_local_object() {
+    let local = TOPIC.replace("orders", "orders, annotations: {config.kubernetes.io/local-config: 'true'}");
+    let before = [("flux/apps.yaml", &*flux("apps", "path: apps")), ("apps/topic.yaml", TOPIC)];
+
+    assert!(survey_with_jobs(&before, &[]).1.is_empty());
+    assert!(!survey_with_jobs(&before, &[("apps/topic.yaml", &local)]).1.is_empty());
+}
+
+#[test]
 fn a_remote_chart_without_a_hint_of_kafka_is_listed_but_does_not_fail() {
     let old = helm_release(
-        "chart: {spec: {chart: redis, version: 1.0.0, sourceRef: {kind: HelmRepository, name: a}}}",
+        "chart: {spec: {chart: redis, version: 1.0.0, sourceRef: {kind: HelmRepository, name: a}}}, \
+         values: {env: {KAFKA_BROKERS: 'kafka-0:9092,kafka-1:9092'}}",
     );
     let survey = survey(&[("a.yaml", &old)], &[("a.yaml", &old.replace("1.0.0", "2.0.0"))]);
     assert!(survey.gaps.len() == 1 && unreviewed(&survey).is_empty());

@@ -56,7 +56,7 @@ pub(super) fn run(args: &Plan) -> CommandResult {
 
     let strimzi = args.offline.strimzi(survey.has_ottla);
     let plans = survey.environments.iter().map(|environment| compare(args, environment, &with, strimzi));
-    let outcome = Outcome::new(&survey, plans.collect());
+    let outcome = Outcome::new(&survey, plans.collect(), strimzi);
 
     let unreviewed = if args.revision.accept_unreviewed { Unreviewed::Passes } else { Unreviewed::Fails };
     args.offline.conclude(args.output, |format| outcome.render(format), outcome.changes(), unreviewed)
@@ -80,6 +80,7 @@ fn compare(args: &Plan, environment: &Environment, with: &[ManifestFile], strimz
 
     let tool = environment.tool.map(|tool| match tool {
         repository::Tool::Flux => review::Tool::Flux,
+        repository::Tool::ArgoCd if environment.new.is_none() => review::Tool::ArgoCdCascade,
         repository::Tool::ArgoCd => review::Tool::ArgoCd,
         repository::Tool::Helm => review::Tool::Helm,
     });

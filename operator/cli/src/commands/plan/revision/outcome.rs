@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use repository::{Environment, Gap, Survey};
-use review::{Change, report};
+use review::{Change, Strimzi, report};
 use serde_json::{Value, json};
 
 use crate::commands::plan::Format;
@@ -20,11 +20,13 @@ pub(super) struct Outcome<'a> {
     lines: Vec<(Option<&'a str>, Change)>,
     /// The environments that matter to Kafka, each with the notes of its plan.
     reviewed: Vec<(&'a Environment, Vec<String>)>,
+    /// The environments that have only Strimzi's resources, if those are skipped.
+    skipped: Vec<(&'a Environment, Vec<String>)>,
 }
 
 impl<'a> Outcome<'a> {
     /// `plans` has one plan for each environment of the survey.
-    pub(super) fn new(survey: &'a Survey, plans: Vec<review::Plan>) -> Self {
+    pub(super) fn new(survey: &'a Survey, plans: Vec<review::Plan>, strimzi: Strimzi) -> Self {
         let mut lines = Vec::new();
         let mut reviewed = Vec::new();
         for (environment, plan) in survey.environments.iter().zip(plans) {
@@ -42,7 +44,10 @@ impl<'a> Outcome<'a> {
         }
 
         lines.sort_by_key(|(_, change)| change.class);
-        Self { survey, lines, reviewed }
+        let (skipped, reviewed) = reviewed.into_iter().partition(|(environment, _)| {
+            strimzi == Strimzi::Skipped && environment.has_strimzi && !environment.has_ottla
+        });
+        Self { survey, lines, reviewed, skipped }
     }
 
     pub(super) fn changes(&self) -> impl Iterator<Item = &Change> {
@@ -77,7 +82,11 @@ impl<'a> Outcome<'a> {
         let not_reviewed =
             |gap: &Gap| json!({"environment": gap.environment, "files": gap.files, "message": gap.cause});
         json["environments"] = self.reviewed.iter().map(reviewed).collect();
-        json["notReviewed"] = self.survey.gaps.iter().map(not_reviewed).collect();
+
+        let skipped = self.skipped.iter().map(|(environment, _)| {
+            json!({"environment": environment.name, "files": [], "message": "it has only Strimzi's resources: add --strimzi"})
+        });
+        json["notReviewed"] = self.survey.gaps.iter().map(not_reviewed).chain(skipped).collect();
         json
     }
 
@@ -101,6 +110,11 @@ impl<'a> Outcome<'a> {
             notes.push(format!("Reviewed: {}.", Vec::from_iter(names).join(", ")));
         }
 
+        for chunk in self.skipped.chunks(NAMES_PER_NOTE) {
+            let names = Vec::from_iter(chunk.iter().map(|(environment, _)| quote(&environment.name)));
+            notes.push(format!("Not reviewed without --strimzi: {}.", names.join(", ")));
+        }
+
         // The other gaps have their lines.
         let (unchanged, unrelated): (Vec<&Gap>, Vec<&Gap>) = (self.survey.gaps.iter())
             .filter(|gap| gap.files.is_empty() || !gap.concerns_kafka)
@@ -115,7 +129,7 @@ impl<'a> Outcome<'a> {
         }
 
         let mut environments_by_note: BTreeMap<&String, Vec<String>> = BTreeMap::new();
-        for (environment, own_notes) in &self.reviewed {
+        for (environment, own_notes) in self.reviewed.iter().chain(&self.skipped) {
             let name = quote(&environment.name);
             if let Some(old_name) = &environment.old_name {
                 notes.push(format!("In {name}: The old side is {}.", quote(old_name)));
@@ -180,7 +194,7 @@ mod tests {
             concerns_kafka: true,
         };
         let survey = Survey { gaps: (0..2000).map(gap).collect(), ..Survey::default() };
-        let outcome = Outcome::new(&survey, Vec::new());
+        let outcome = Outcome::new(&survey, Vec::new(), Strimzi::Reviewed);
 
         let markdown = outcome.render(Format::Markdown);
         assert!(markdown.len() <= report::MARKDOWN_BYTES_MAX);
