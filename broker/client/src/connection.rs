@@ -31,7 +31,7 @@ use model::Instant;
 use tokio::sync::{OwnedSemaphorePermit, TryAcquireError, oneshot};
 use wire::{Chunk, frame};
 
-pub use sasl::{Sasl, TicketSource, TokenSource};
+pub use sasl::{AwsSigner, Sasl, TicketSource, TokenSource};
 pub use versions::ApiVersions;
 
 use crate::ClientError;

@@ -47,7 +47,7 @@ pub use batches::{
 pub use client::{Client, Lane};
 pub use config::ClientConfig;
 pub use connection::{
-    ApiVersions, Connection, ConnectionConfig, Response, Sasl, TicketSource, TokenSource, Tunnels,
+    ApiVersions, AwsSigner, Connection, ConnectionConfig, Response, Sasl, TicketSource, TokenSource, Tunnels,
 };
 pub use consumer::{Consumer, ConsumerConfig, StartAt};
 pub use error::{BrokerError, ClientError, RetryClass, Subject};

@@ -12,6 +12,7 @@ use std::collections::BTreeSet;
 
 use image::{ConfigResource, ConfigResourceType, MetadataImage, Suspendable};
 use model::Uuid;
+use security::Principal;
 use security::acl::{Acl, Permission};
 use wire::{ConfigRecord, MetadataRecord};
 
@@ -62,10 +63,7 @@ impl OwnedUsers {
             }
             MetadataRecord::AccessControlEntry(it)
                 if Permission::from_code(it.permission_type) == Permission::Allow
-                    && it
-                        .principal
-                        .strip_prefix("User:")
-                        .is_some_and(|user| self.with_acls.contains(user)) =>
+                    && self.owns_acls_of(&it.principal) =>
             {
                 Suspendable::Acl(it.id)
             }
@@ -78,6 +76,12 @@ impl OwnedUsers {
             _ => return None,
         };
         Some(config_record(ConfigResource::suspensions(), &subject.key(), Some("restored")).0)
+    }
+
+    fn owns_acls_of(&self, principal: &str) -> bool {
+        Principal::parse(principal).is_some_and(|principal| {
+            principal.account_name().is_some_and(|name| self.with_acls.contains(name))
+        })
     }
 }
 
@@ -111,4 +115,30 @@ pub fn effective_acl(image: &MetadataImage, id: Uuid) -> Option<Acl> {
         acl.principal.insert_str(0, "Suspended:");
     }
     Some(acl)
+}
+
+#[cfg(test)]
+mod tests {
+    use wire::AccessControlEntryRecord;
+
+    use super::*;
+
+    #[test]
+    fn the_allows_of_a_group_that_a_resource_owned_are_suspended() {
+        let owner = r#"{"parts":["acls"]}"#;
+        let mut owned = OwnedUsers::default();
+        owned.add(&config_record(ConfigResource::resource_owners(), "user/Group:ops", Some(owner)).0);
+
+        let is_suspended = |principal: &str, permission: Permission| {
+            let acl = AccessControlEntryRecord {
+                principal: principal.to_owned(),
+                permission_type: permission.code(),
+                ..Default::default()
+            };
+            owned.suspension_of(&acl.into()).is_some()
+        };
+        assert!(is_suspended("Group:ops", Permission::Allow));
+        assert!(!is_suspended("Group:ops", Permission::Deny));
+        assert!(!is_suspended("User:ops", Permission::Allow));
+    }
 }

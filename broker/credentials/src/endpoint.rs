@@ -1,11 +1,12 @@
 //! An endpoint of an identity provider or of Kubernetes: an `http:`, `https:` or `file:` URL from the local configuration.
 
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use http_client::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, LOCATION};
+use http_client::header::{ACCEPT, CONTENT_TYPE, HOST, LOCATION};
 use http_client::{Connection, Method, Request, StatusCode, Uri};
+use security::Secret;
 
 use crate::file;
 use crate::tls::{ReloadingTls, TlsSettings};
@@ -47,13 +48,22 @@ impl Endpoint {
     }
 
     pub(crate) fn is_file(&self) -> bool {
-        matches!(self.0, Location::File(_))
+        self.file().is_some()
+    }
+
+    /// The path of a `file:` URL.
+    pub(crate) fn file(&self) -> Option<&Path> {
+        match &self.0 {
+            Location::File(path) => Some(path),
+            Location::Http { .. } => None,
+        }
     }
 
     /// Gets the document or, given an `Authorization` header and a form, posts them.
     pub(crate) async fn fetch(&self, post: Option<(String, String)>) -> Result<Vec<u8>, String> {
         let (authorization, form) = post.unzip();
-        self.send(Call { authorization, form, bytes_max: file::BYTES_MAX }).await
+        let headers = Vec::from_iter(authorization.map(|value| ("authorization", Secret::from(value))));
+        self.send(Call { headers, form, ..Call::default() }).await
     }
 
     /// Gets a document of at most `bytes_max` with a bearer token.
@@ -61,10 +71,11 @@ impl Endpoint {
     /// # Errors
     /// The URL, and why it gave no document.
     pub async fn get_with_token(&self, token: &str, bytes_max: usize) -> Result<Vec<u8>, String> {
-        self.send(Call { authorization: Some(format!("Bearer {token}")), form: None, bytes_max }).await
+        let headers = vec![("authorization", Secret::from(format!("Bearer {token}")))];
+        self.send(Call { headers, bytes_max, ..Call::default() }).await
     }
 
-    async fn send(&self, call: Call) -> Result<Vec<u8>, String> {
+    pub(crate) async fn send(&self, call: Call) -> Result<Vec<u8>, String> {
         let (uri, tls) = match &self.0 {
             Location::File(path) => return file::read(path).map_err(|error| error.to_string()),
             Location::Http { uri, tls } => (uri, tls.as_deref()),
@@ -86,10 +97,18 @@ impl fmt::Display for Endpoint {
 }
 
 /// A GET, or with a form a POST.
-struct Call {
-    authorization: Option<String>,
-    form: Option<String>,
-    bytes_max: usize,
+pub(crate) struct Call {
+    /// The headers with credentials.
+    pub(crate) headers: Vec<(&'static str, Secret)>,
+    pub(crate) form: Option<String>,
+    pub(crate) accept: &'static str,
+    pub(crate) bytes_max: usize,
+}
+
+impl Default for Call {
+    fn default() -> Self {
+        Self { headers: Vec::new(), form: None, accept: ACCEPTED_TYPES, bytes_max: file::BYTES_MAX }
+    }
 }
 
 enum RequestOutcome {
@@ -104,7 +123,7 @@ async fn follow(mut uri: Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<
             if count == 0 { error } else { format!("redirected to {uri}: {error}").into() }
         })? {
             RequestOutcome::Document(document) => return Ok(document),
-            RequestOutcome::Redirect(location) if call.authorization.is_none() => {
+            RequestOutcome::Redirect(location) if call.headers.is_empty() && call.form.is_none() => {
                 uri = redirect(&uri, &location)?
             }
             RequestOutcome::Redirect(location) => {
@@ -161,9 +180,9 @@ async fn request(uri: &Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<Re
     let request = Request::builder()
         .uri(format!("{}{query}", uri.path()))
         .header(HOST, uri.authority().map_or("", |authority| authority.as_str()))
-        .header(ACCEPT, ACCEPTED_TYPES);
+        .header(ACCEPT, call.accept);
     let request =
-        call.authorization.iter().fold(request, |request, value| request.header(AUTHORIZATION, value));
+        call.headers.iter().fold(request, |request, (name, value)| request.header(*name, value.expose()));
     let request = match call.form {
         None => request,
         Some(_) => request.method(Method::POST).header(CONTENT_TYPE, "application/x-www-form-urlencoded"),
@@ -185,12 +204,15 @@ async fn request(uri: &Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<Re
     Ok(RequestOutcome::Document(response.into_body()))
 }
 
-/// OAuth's code for a refusal, such as `invalid_scope`. Its description is left out, because it may quote a secret.
+/// OAuth's or AWS's code for a refusal, such as `invalid_scope` or `AccessDenied`. Its description is left out, because it
+/// may quote a secret.
 fn error_code(body: &[u8]) -> Option<String> {
     const CODE_BYTES_MAX: usize = 64;
-    let document: serde_json::Value = serde_json::from_slice(body).ok()?;
-    let code = document["error"].as_str().filter(|code| (1..=CODE_BYTES_MAX).contains(&code.len()))?;
-    code.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_').then(|| code.to_owned())
+    let document: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
+    let code =
+        document["error"].as_str().or_else(|| security::aws::xml_text(str::from_utf8(body).ok()?, "Code"));
+    let code = code.filter(|code| (1..=CODE_BYTES_MAX).contains(&code.len()))?;
+    code.bytes().all(|byte| byte.is_ascii_alphabetic() || byte == b'_').then(|| code.to_owned())
 }
 
 #[cfg(test)]

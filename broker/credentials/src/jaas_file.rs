@@ -9,7 +9,7 @@ use security::sasl::Mechanism;
 
 use crate::jvm_options::{self, QUOTES};
 use crate::login::check_supported;
-use crate::{file, kerberos, text};
+use crate::{aws, file, kerberos, text};
 
 const PATH_PROPERTY: &str = "java.security.auth.login.config";
 
@@ -63,6 +63,11 @@ impl JaasFile {
         Ok(self.entries(sections, &description, has_login)?.swap_remove(0))
     }
 
+    /// The first entry of `IAMLoginModule`, which only clients have.
+    pub(crate) fn aws_entry(&self, sections: &[&str]) -> Result<JaasEntry, String> {
+        Ok(self.entries(sections, aws::MODULE, is_aws)?.swap_remove(0))
+    }
+
     /// At least one supported entry that matches.
     fn entries(
         &self,
@@ -88,7 +93,7 @@ impl JaasFile {
 
         let mut found: Vec<JaasEntry> = entries
             .iter()
-            .filter(|entry| matches(entry) && check_supported(entry).is_ok())
+            .filter(|entry| matches(entry) && (is_aws(entry) || check_supported(entry).is_ok()))
             .cloned()
             .collect();
         if found.is_empty() {
@@ -117,6 +122,10 @@ impl JaasFile {
         }
         Some((value + rest).into())
     }
+}
+
+fn is_aws(entry: &JaasEntry) -> bool {
+    entry.module_name() == aws::MODULE
 }
 
 fn module(mechanism: Mechanism) -> &'static str {

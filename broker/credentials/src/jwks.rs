@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use security::oauth::KeySet;
-use tokio::sync::{Notify, watch};
+use security::oauth::{KeyFetches, KeySet};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::{Endpoint, file};
 
-/// The shortest time between two refreshes that tokens with unknown keys cause.
-const EARLY_REFRESH_INTERVAL: Duration = Duration::from_secs(5);
+/// The shortest time between two refreshes that tokens with unknown keys cause. Their logins wait for it.
+const EARLY_REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// The shortest time between any two requests.
 const REQUEST_INTERVAL_MIN: Duration = Duration::from_millis(10);
 
@@ -51,15 +51,17 @@ impl JwksSettings {
         true
     }
 
-    /// Refreshes the keys after the first [`load`](Self::load): regularly, and early when `unknown_key` is notified. It never ends.
-    pub async fn follow(&self, keys: &watch::Sender<KeySet>, unknown_key: &Notify) {
+    /// Refreshes the keys after the first [`load`](Self::load): regularly, and early when `fetches` has a request. It never ends.
+    pub async fn follow(&self, keys: &watch::Sender<KeySet>, fetches: &watch::Sender<KeyFetches>) {
+        let mut requests = fetches.subscribe();
         let interval = if self.endpoint.is_file() { file::RELOAD_INTERVAL } else { self.refresh_interval };
         let mut backoff = (keys.borrow().key_count() == 0).then_some(self.backoff_min);
         let mut next_early_refresh = Instant::now();
         loop {
             let early_refresh = async {
                 sleep_until(next_early_refresh).await;
-                unknown_key.notified().await;
+                // It cannot fail while `fetches` exists.
+                let _ = requests.wait_for(|fetches| fetches.requested > fetches.served).await;
             };
             tokio::select! {
                 biased;
@@ -69,7 +71,10 @@ impl JwksSettings {
 
             let next_backoff = backoff
                 .map_or(self.backoff_min, |last| (last.max(REQUEST_INTERVAL_MIN) * 2).min(self.backoff_max));
+
+            let requested = fetches.borrow().requested;
             backoff = (!self.load(keys).await).then_some(next_backoff);
+            fetches.send_modify(|fetches| fetches.served = requested);
         }
     }
 }

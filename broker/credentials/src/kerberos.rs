@@ -24,6 +24,21 @@ const SERVICE_NAME: &str = "sasl.kerberos.service.name";
 /// The JAAS options that replace `krb5.conf`. Java ignores them.
 const REALM_OPTION: &str = "ottla.realm";
 const KDCS_OPTION: &str = "ottla.kdcs";
+/// The JAAS options that a client follows. It always behaves as the last three ask: it keeps its keys, never prompts,
+/// and reads `krb5.conf` when it starts.
+pub(crate) const CLIENT_OPTIONS: [&str; 11] = [
+    "principal",
+    "useKeyTab",
+    "keyTab",
+    "useTicketCache",
+    "ticketCache",
+    "serviceName",
+    REALM_OPTION,
+    KDCS_OPTION,
+    "storeKey",
+    "doNotPrompt",
+    "refreshKrb5Config",
+];
 
 /// A login with a keytab that needs no `krb5.conf`.
 #[derive(Clone, Debug)]

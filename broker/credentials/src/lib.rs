@@ -2,6 +2,7 @@
 //!
 //! The broker, the command line and the agent read the same keys through it. No error or log line shows a secret.
 
+mod aws;
 mod client_properties;
 mod endpoint;
 mod file;
@@ -10,6 +11,8 @@ mod jvm_options;
 mod jwks;
 mod kerberos;
 mod login;
+mod oauth;
+mod options;
 mod password;
 mod serials;
 #[cfg(test)]
@@ -18,6 +21,7 @@ pub mod text;
 mod tls;
 mod tokens;
 
+pub use aws::AwsSettings;
 pub use client_properties::ClientProperties;
 pub use endpoint::Endpoint;
 pub use file::read as read_small_file;
@@ -51,4 +55,9 @@ impl KeyError {
 /// The value of a key, unless it is empty.
 fn given(lookup: Lookup<'_>, key: &str) -> Option<String> {
     lookup(key).filter(|value| !value.is_empty())
+}
+
+/// The value of one of this process's environment variables.
+fn process_variable(name: &str) -> Option<String> {
+    std::env::var(name).ok()
 }

@@ -1,4 +1,3 @@
-use std::sync::Arc;
 use std::time::Duration;
 
 use client::Sasl;
@@ -6,19 +5,19 @@ use env::machine::{ClientAuth, TlsPolicy};
 use security::oauth::KeySet;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
-use tokio::sync::{Notify, mpsc, watch};
+use tokio::sync::{mpsc, watch};
 
 use super::*;
 
 const POLICY: TlsPolicy = TlsPolicy { client_auth: ClientAuth::None, checks_names: true };
 
-fn read(text: &str) -> Result<ClientProperties, String> {
+pub(crate) fn read(text: &str) -> Result<ClientProperties, String> {
     ClientProperties::read(&model::properties::parse(text.as_bytes()).unwrap())
         .map_err(|error| error.to_string())
 }
 
 /// An HTTP server that sends these responses in turn, and reports each request. A redirect's text is its target.
-async fn serve(responses: Vec<(u16, String)>) -> (String, mpsc::UnboundedReceiver<String>) {
+pub(crate) async fn serve(responses: Vec<(u16, String)>) -> (String, mpsc::UnboundedReceiver<String>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/path", listener.local_addr().unwrap());
     let (sender, requests) = mpsc::unbounded_channel();
@@ -139,20 +138,19 @@ async fn an_unknown_key_refreshes_the_key_set_and_a_failing_endpoint_keeps_it() 
     let hour = Duration::from_secs(3600);
     let jwks = JwksSettings { endpoint, refresh_interval: hour, backoff_min: hour, backoff_max: hour };
     let keys = watch::Sender::<KeySet>::default();
-    let unknown_key = Arc::new(Notify::new());
     assert_eq!(
         [jwks.load(&keys).await, jwks.load(&keys).await, jwks.load(&keys).await],
         [true, false, false]
     );
     assert_eq!(keys.borrow().key_count(), 1);
 
-    unknown_key.notify_one();
-    let mut changes = keys.subscribe();
+    let fetches = watch::Sender::new(security::oauth::KeyFetches { requested: 1, served: 0 });
+    let mut changes = fetches.subscribe();
     tokio::select! {
-        () = jwks.follow(&keys, &unknown_key) => unreachable!(),
+        () = jwks.follow(&keys, &fetches) => unreachable!(),
         changed = tokio::time::timeout(Duration::from_secs(60), changes.changed()) => changed.unwrap().unwrap(),
     }
-    assert_eq!(keys.borrow().key_count(), 2);
+    assert_eq!((keys.borrow().key_count(), fetches.borrow().served), (2, 1));
 }
 
 #[tokio::test]

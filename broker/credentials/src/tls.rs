@@ -6,10 +6,15 @@ use std::sync::Arc;
 use env::machine::{ClientAuth, Tls, TlsAlgorithms, TlsIdentity, TlsPolicy};
 use security::{Secret, keystore};
 
+use crate::options::refuse_librdkafka_keys;
 use crate::{KeyError, Lookup, file, given};
 
 /// Ottla's key for a private key that is not in the file of its certificates.
 pub const KEY_LOCATION: &str = "ottla.ssl.key.location";
+
+/// Java's own algorithms for key managers and trust managers, which use the stores.
+const MANAGER_ALGORITHMS: [&str; 8] =
+    ["PKIX", "SunPKIX", "SunX509", "NewSunX509", "X509", "X.509", "IbmPKIX", "IbmX509"];
 
 /// What the `ssl.*` keys say.
 #[derive(Clone, Debug)]
@@ -109,8 +114,41 @@ impl TlsSettings {
         };
 
         // A client's file is often shared with Java programs, and may list only algorithms that are weaker than ours.
-        let algorithms = Self::read_algorithms(lookup).unwrap_or_default();
+        // Its TLS versions still hold then.
+        let without_suites = |key: &str| lookup(key).filter(|_| key != "ssl.cipher.suites");
+        let algorithms = Self::read_algorithms(lookup)
+            .or_else(|_| Self::read_algorithms(&without_suites))
+            .unwrap_or_default();
         Ok(Self { keystore, truststore, policy: TlsPolicy { client_auth, checks_names }, algorithms })
+    }
+
+    /// Reads a client's keys, and refuses those that would give it another certificate or stricter checks.
+    ///
+    /// # Errors
+    /// The first key that is wrong or cannot be followed.
+    pub fn read_for_client(lookup: Lookup<'_>) -> Result<Self, KeyError> {
+        let trust = ["ssl.truststore.location", "ssl.truststore.certificates"];
+        refuse_librdkafka_keys(lookup, &["ssl.ca.location", "ssl.ca.pem"], &trust)?;
+        let identity = [
+            "ssl.certificate.location",
+            "ssl.certificate.pem",
+            "ssl.key.location",
+            "ssl.key.pem",
+            "ssl.engine.location",
+        ];
+        refuse_librdkafka_keys(lookup, &identity, &["ssl.keystore.location", "ssl.keystore.key"])?;
+        refuse_librdkafka_keys(lookup, &["ssl.crl.location", "ssl.curves.list", "ssl.sigalgs.list"], &[])?;
+
+        // Another algorithm, such as SPIFFE's, takes its certificates from a provider.
+        for key in ["ssl.keymanager.algorithm", "ssl.trustmanager.algorithm"] {
+            let is_known = |name: String| MANAGER_ALGORITHMS.iter().any(|it| it.eq_ignore_ascii_case(&name));
+            if !given(lookup, key).is_none_or(is_known) {
+                let reason = "Java's security providers cannot be loaded; remove it, and use a key store and a \
+                              trust store";
+                return Err(KeyError::new(key, reason));
+            }
+        }
+        Self::read(lookup, ClientAuth::None)
     }
 
     /// The supported versions and cipher suites that `ssl.enabled.protocols` and `ssl.cipher.suites` leave.

@@ -21,6 +21,8 @@ const PREFIX: &str = "schema.registry.";
 const SOURCE: &str = "basic.auth.credentials.source";
 const USER_INFO: &str = "basic.auth.user.info";
 const TOKEN: &str = "bearer.auth.token";
+const TOKEN_SOURCE: &str = "bearer.auth.credentials.source";
+const IDENTITY_POOL: &str = "bearer.auth.identity.pool.id";
 const TOKEN_FILE: &str = "ottla.bearer.auth.token.file";
 
 /// How to reach a registry.
@@ -61,6 +63,8 @@ impl Config {
             ))
         })?;
 
+        refuse_other_identities(lookup)?;
+
         let mut addresses = Vec::new();
         for (address, own) in &parsed {
             // Replicas usually share a login, but one that is given for TLS is never sent without it.
@@ -73,8 +77,14 @@ impl Config {
             addresses.push(Address { authorization, ..address.clone() });
         }
 
-        let tls = TlsSettings::read(&prefixed, ClientAuth::None)
-            .map_err(|KeyError { key, reason }| Error::Config(format!("{PREFIX}{key}: {reason}")))?;
+        let has_tls = addresses.iter().any(|address| address.is_tls);
+        let tls = if has_tls {
+            TlsSettings::read_for_client(&prefixed)
+        } else {
+            TlsSettings::read(&prefixed, ClientAuth::None)
+        };
+        let tls =
+            tls.map_err(|KeyError { key, reason }| Error::Config(format!("{PREFIX}{key}: {reason}")))?;
         let token_file = lookup(TOKEN_FILE).filter(|path| !path.is_empty()).map(PathBuf::from);
         Ok(Self { addresses, tls, timeout, token_file })
     }
@@ -114,6 +124,28 @@ fn parse_url(url: &str) -> Option<(Address, Option<Vec<u8>>)> {
         authorization: None,
     };
     Some((address, login.map(|login| percent_decode_str(login).collect())))
+}
+
+/// Refuses the keys with which Confluent's clients get a token or select an identity. Without them, the requests would
+/// be another user's.
+fn refuse_other_identities(lookup: Lookup<'_>) -> Result<(), Error> {
+    let given = |key: &str| {
+        lookup(&format!("{PREFIX}{key}")).or_else(|| lookup(key)).filter(|value| !value.is_empty())
+    };
+
+    let source = given(TOKEN_SOURCE).unwrap_or_else(|| "STATIC_TOKEN".to_owned());
+    if !source.eq_ignore_ascii_case("STATIC_TOKEN") && given(TOKEN_FILE).is_none() {
+        return Err(Error::Config(format!(
+            "{TOKEN_SOURCE}: only STATIC_TOKEN is supported; put a token into {TOKEN}, or its path into {TOKEN_FILE}"
+        )));
+    }
+
+    if given(IDENTITY_POOL).is_some() {
+        return Err(Error::Config(format!(
+            "{IDENTITY_POOL}: identity pools are not supported; remove it, and log in with {USER_INFO}"
+        )));
+    }
+    Ok(())
 }
 
 /// The header for a URL's `user:password`, or else for the password or the token of the properties.

@@ -98,6 +98,9 @@ fn invalid_settings_are_refused_without_their_values() {
     for (url, property, expected) in [
         ("ftp://u:secret@host", ("", ""), "the URL of the schema registry is invalid"),
         ("http://u:secret", ("", ""), "the URL of the schema registry is invalid"),
+        ("host", ("bearer.auth.credentials.source", "OAUTHBEARER"), "only STATIC_TOKEN is supported"),
+        ("host", ("bearer.auth.identity.pool.id", "secret"), "identity pools are not supported"),
+        ("https://host", ("schema.registry.ssl.ca.location", "secret"), "is a key of librdkafka"),
         ("host", ("basic.auth.user.info", "secret"), "basic.auth.user.info: must be USER:PASSWORD"),
         ("host", ("basic.auth.credentials.source", "SASL_INHERIT"), "needs a username and a password"),
         (

@@ -163,6 +163,10 @@ fn prefixed(properties: &Properties, prefix: &str) -> Properties {
 fn client(prefix: &str, properties: Properties) -> Result<ClientProperties, ConfigError> {
     let client = ClientProperties::read(&properties)
         .map_err(|error| ConfigError { message: format!("{prefix}{}", error.message), ..error })?;
+    for warning in &client.warnings {
+        tracing::warn!("{prefix}{warning}");
+    }
+
     match client.bootstrap_servers {
         Some(_) => Ok(client),
         None => Err(ConfigError {

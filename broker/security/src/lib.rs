@@ -4,6 +4,7 @@
 
 pub mod acl;
 pub mod audit;
+pub mod aws;
 pub mod certificate;
 pub mod delegation;
 pub mod jaas;
@@ -19,5 +20,5 @@ mod secret;
 pub mod service_account;
 pub mod topic_policy;
 
-pub use principal::{Principal, Requester, trim_like_java};
+pub use principal::{Groups, Principal, Requester, trim_like_java};
 pub use secret::Secret;

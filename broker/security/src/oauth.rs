@@ -1,5 +1,6 @@
 //! Validation of the JSON Web Tokens that OAUTHBEARER clients present.
 
+mod claims;
 mod json;
 mod keys;
 #[cfg(test)]
@@ -9,12 +10,13 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-pub use keys::KeySet;
+pub use claims::{ClaimPath, ClaimRules, RequiredClaim};
+pub use keys::{KeyFetches, KeySet};
 use model::TimestampMs;
 use serde_json::{Map, Value};
 
 use crate::service_account::ServiceAccountNames;
-use crate::{Secret, trim_like_java};
+use crate::{Groups, Secret, trim_like_java};
 
 type Claims = Map<String, Value>;
 
@@ -42,6 +44,8 @@ pub struct Validator {
     pub clock_skew: Duration,
     /// Whether the subject may be, or must be, a ServiceAccount.
     pub service_accounts: ServiceAccountNames,
+    /// The rules that Kafka's validator does not have.
+    pub claims: ClaimRules,
 }
 
 /// A token that was accepted.
@@ -49,6 +53,8 @@ pub struct Validator {
 pub struct ValidToken {
     /// The principal's name.
     pub subject: String,
+    /// Empty unless [`ClaimRules::groups_claim`] is set.
+    pub groups: Groups,
     /// `exp`.
     pub expires_at: TimestampMs,
 }
@@ -133,7 +139,9 @@ impl Validator {
         }
 
         let claims = object(claims).ok_or_else(malformed)?;
-        self.check_claims(&claims, self.required_issuer(keys)?, now)
+        let expires_at = self.check_claims(&claims, self.required_issuer(keys)?, now)?;
+        self.claims.check(&header, &claims)?;
+        Ok(ValidToken { subject: self.subject(&claims)?, groups: self.claims.groups(&claims)?, expires_at })
     }
 
     fn required_issuer<'a>(&'a self, keys: &'a KeySet) -> Result<Option<&'a str>, TokenError> {
@@ -146,12 +154,13 @@ impl Validator {
         keys.issuer().map(Some).ok_or_else(|| invalid(unknown))
     }
 
+    /// Checks what Kafka checks, and returns `exp`.
     fn check_claims(
         &self,
         claims: &Claims,
         issuer: Option<&str>,
         TimestampMs(now): TimestampMs,
-    ) -> Result<ValidToken, TokenError> {
+    ) -> Result<TimestampMs, TokenError> {
         let missing = |name: &str| invalid(format!("has no claim '{name}'"));
         if !self.is_unsecured {
             check_types(claims)?;
@@ -194,18 +203,33 @@ impl Validator {
         if let Some(scope) = self.required_scopes.iter().find(|scope| !scopes.contains(&scope.as_str())) {
             return Err(invalid(format!("lacks the scope {scope:?}")));
         }
+        Ok(TimestampMs(expires_at))
+    }
 
-        let subject = text(claims, &self.subject_claim).filter(|subject| !trim_like_java(subject).is_empty());
-        // Kafka's unsecured validator does not trim.
-        let subject =
-            subject.map(|subject| if self.is_unsecured { subject } else { trim_like_java(subject) });
-        let subject = subject.ok_or_else(|| missing(&self.subject_claim))?.to_owned();
+    /// The principal's name.
+    fn subject(&self, claims: &Claims) -> Result<String, TokenError> {
+        let name_in = |claim: &str| {
+            let name = text(claims, claim).filter(|name| !trim_like_java(name).is_empty())?;
+            // Kafka's unsecured validator does not trim.
+            Some(if self.is_unsecured { name } else { trim_like_java(name) })
+        };
+
+        let usual = &self.subject_claim;
+        let (claim, subject) = match (name_in(usual), &self.claims.fallback_claim) {
+            (Some(name), _) => (usual, name.to_owned()),
+            (None, None) => return Err(invalid(format!("has no claim '{usual}'"))),
+            (None, Some(fallback)) => {
+                let missing = || invalid(format!("has neither the claim '{usual}' nor '{fallback}'"));
+                let name = name_in(fallback).ok_or_else(missing)?;
+                (fallback, format!("{}{name}", self.claims.fallback_prefix))
+            }
+        };
         if subject.contains(char::REPLACEMENT_CHARACTER) {
-            return Err(invalid(format!("has a claim '{}' that is not valid Unicode", self.subject_claim)));
+            return Err(invalid(format!("has a claim '{claim}' that is not valid Unicode")));
         }
 
         self.service_accounts.check(&subject).map_err(|reason| invalid(format!("is refused: {reason}")))?;
-        Ok(ValidToken { subject, expires_at: TimestampMs(expires_at) })
+        Ok(subject)
     }
 }
 

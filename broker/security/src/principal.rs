@@ -1,7 +1,9 @@
 //! The identity behind a request.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::net::IpAddr;
+use std::sync::Arc;
 
 /// An identity such as `User:alice`, as Kafka's `KafkaPrincipal`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -13,6 +15,7 @@ pub struct Principal {
 
 impl Principal {
     const USER_TYPE: &str = "User";
+    const GROUP_TYPE: &str = "Group";
     const NODE: &str = "Ottla:node";
     const REGISTRY: &str = "Ottla:schema-registry";
     /// How the common name of the schema registry's certificate for an internal listener starts.
@@ -26,6 +29,11 @@ impl Principal {
     /// `User:<name>`. Every SASL login and every client certificate maps to a principal of this type.
     pub fn user(name: &str) -> Self {
         Self::new(Self::USER_TYPE, name)
+    }
+
+    /// `Group:<name>`, a group of an identity provider. Nobody logs in as one: a session has its [`Groups`] beside its user.
+    pub fn group(name: &str) -> Self {
+        Self::new(Self::GROUP_TYPE, name)
     }
 
     /// `User:ANONYMOUS`, a client that has not authenticated.
@@ -74,6 +82,11 @@ impl Principal {
         self.principal_type() == Self::USER_TYPE
     }
 
+    /// Whether the type is `Group`.
+    pub fn is_group(&self) -> bool {
+        self.principal_type() == Self::GROUP_TYPE
+    }
+
     /// The type, usually `User`.
     pub fn principal_type(&self) -> &str {
         &self.text[..self.type_length]
@@ -82,6 +95,12 @@ impl Principal {
     /// The name without the type, as quotas use it.
     pub fn name(&self) -> &str {
         &self.text[self.type_length + 1..]
+    }
+
+    /// How the status and the recorded owner of a `KafkaUser` name it: a user without `User:`, and a group with `Group:`.
+    /// `None` for any other type, which no resource can have.
+    pub fn account_name(&self) -> Option<&str> {
+        if self.is_user() { Some(self.name()) } else { self.is_group().then_some(self.as_str()) }
     }
 
     /// `type:name`.
@@ -101,10 +120,52 @@ pub fn trim_like_java(text: &str) -> &str {
     text.trim_matches(|character| character <= ' ')
 }
 
-/// A principal and the address that it connects from.
+/// The groups that a user's token lists, sorted and without duplicates. A clone shares them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Groups(Arc<[Principal]>);
+
+impl Groups {
+    /// The most groups of one session.
+    pub const COUNT_MAX: usize = 256;
+    /// The longest name of a group.
+    pub const NAME_BYTES_MAX: usize = 1024;
+
+    /// The groups with these names, which have no `Group:`.
+    ///
+    /// # Errors
+    /// A limit is exceeded. Leaving a group out instead could leave out a DENY.
+    pub fn from_names<'a>(names: impl IntoIterator<Item = &'a str>) -> Result<Self, String> {
+        let names = BTreeSet::from_iter(names);
+        if names.len() > Self::COUNT_MAX {
+            return Err(format!("{} groups, of which at most {} are allowed", names.len(), Self::COUNT_MAX));
+        }
+        if names.iter().any(|name| name.len() > Self::NAME_BYTES_MAX) {
+            return Err(format!("a group whose name is longer than {} bytes", Self::NAME_BYTES_MAX));
+        }
+        Ok(Self(names.into_iter().map(Principal::group).collect()))
+    }
+
+    /// Whether there is none.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Each as `Group:<name>`.
+    pub fn principals(&self) -> &[Principal] {
+        &self.0
+    }
+
+    /// Their names, without `Group:`.
+    pub fn names(&self) -> Vec<String> {
+        self.0.iter().map(|group| group.name().to_owned()).collect()
+    }
+}
+
+/// A principal, its groups, and the address that it connects from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Requester {
     principal: Principal,
+    groups: Groups,
     address: IpAddr,
     host: String,
     has_token_login: bool,
@@ -119,7 +180,13 @@ impl Requester {
             IpAddr::V4(address) => address.to_string(),
             IpAddr::V6(address) => address.segments().map(|segment| format!("{segment:x}")).join(":"),
         };
-        Self { principal, address, host, has_token_login: false, token_id: None }
+        Self { principal, groups: Groups::default(), address, host, has_token_login: false, token_id: None }
+    }
+
+    /// Records the groups, whose ACLs then apply beside the principal's.
+    #[must_use]
+    pub fn with_groups(self, groups: Groups) -> Self {
+        Self { groups, ..self }
     }
 
     /// Records whether the client logged in with a delegation token.
@@ -147,6 +214,11 @@ impl Requester {
     /// Who sends the request.
     pub fn principal(&self) -> &Principal {
         &self.principal
+    }
+
+    /// The groups that the client's token lists.
+    pub fn groups(&self) -> &Groups {
+        &self.groups
     }
 
     /// The client's address.

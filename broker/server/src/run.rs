@@ -219,7 +219,7 @@ async fn load_security(
     for (jwks, listener) in sources.jwks {
         // An identity provider that is down must not keep the other listeners from starting.
         jwks.load(&listener.signing_keys).await;
-        tokio::spawn(async move { jwks.follow(&listener.signing_keys, &listener.unknown_signing_key).await });
+        tokio::spawn(async move { jwks.follow(&listener.signing_keys, &listener.key_fetches).await });
     }
 
     Ok((env.with_tls_listeners(listeners), certificates))

@@ -33,6 +33,7 @@ spec:
       audience: kafka
       userNameClaim: preferred_username
       ca: {secretName: company-ca}
+      signIn: {clientId: ottla, scopes: [offline_access]}
   authorization:
     type: simple
     superUsers: [admin, "User:CN=ops, O=Example", Zoë]

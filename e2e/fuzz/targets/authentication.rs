@@ -1,5 +1,5 @@
 //! All untrusted input and configuration that authentication parses: SASL tokens, JSON Web Tokens and their keys, JAAS
-//! entries and files, mapping rules, subnets, certificates and key stores.
+//! entries and files, mapping rules, subnets, certificates, key stores and the documents with AWS keys.
 
 #![no_main]
 
@@ -8,11 +8,12 @@ use std::time::Duration;
 use libfuzzer_sys::fuzz_target;
 use model::TimestampMs;
 use ottla_fuzz::seeds;
+use security::aws;
 use security::certificate::{CertificateIdentity, Serial};
 use security::delegation::TokenLookup;
 use security::jaas::{self, JaasEntry};
 use security::mapping::MappingRules;
-use security::oauth::{KeySet, Validator};
+use security::oauth::{ClaimPath, ClaimRules, KeySet, Validator};
 use security::sasl::{ClientExchange, Mechanism, ServerConfig, ServerContext, ServerExchange, ServerStep};
 use security::scram::ScramMechanism;
 
@@ -27,6 +28,8 @@ fuzz_target!(init: seeds::authentication(), |input: &[u8]| {
             let _ = (client.step(first.as_bytes()), client.step(second.as_bytes()));
         }
         5 => {
+            let _ = (aws::profile_section(second, first), aws::region_in_host(first));
+            let _ = (aws::TemporaryKeys::from_sts(&text), aws::TemporaryKeys::from_agent(&text));
             let _ = jaas::parse_sections(&text);
             for value in JaasEntry::parse(&text).unwrap_or_default().options.values() {
                 let written = JaasEntry::parse(&format!("M required a={};", jaas::quote(value.expose())));
@@ -57,6 +60,7 @@ fn log_in(mechanism: Mechanism, input: &[u8], keys: &KeySet) {
         subject_claim: "sub".to_owned(),
         clock_skew: Duration::ZERO,
         service_accounts: Default::default(),
+        claims: ClaimRules { groups_claim: ClaimPath::parse("groups").ok(), ..Default::default() },
     };
 
     let config = ServerConfig { oauth: Some(oauth), ..Default::default() };

@@ -22,6 +22,8 @@ final class AclMatrix {
     private static final Set<Integer> DENIALS = Set.of(29, 30, 31, 53);
     /** APIs that come before authorization. */
     private static final Set<ApiKeys> LOGIN = Set.of(ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
+    /** Begins the name of a user who has its permissions through groups on the other broker. */
+    private static final String MEMBER_PREFIX = "member-";
     private static final int DIFFERENCES_SHOWN = 4;
     private static final int USERS_SHOWN = 3;
 
@@ -54,7 +56,11 @@ final class AclMatrix {
                     if (before.isObject()) {
                         broker.ask(Route.BROKER, AnswersOracle.api(before), AnswersOracle.versions(before).get(0), before.get("body"));
                     }
-                    JsonNode response = broker.ask((broker == kafka ? kafkaRoute : route).withUser(user.asText()), api, version, body);
+                    Route login = (broker == kafka ? kafkaRoute : route).withUser(user.asText());
+                    if (broker == other && user.asText().startsWith(MEMBER_PREFIX)) {
+                        login = login.withMechanism("OAUTHBEARER");
+                    }
+                    JsonNode response = broker.ask(login, api, version, body);
                     responses.add(request.path("onlyDenials").asBoolean() ? denials(response) : AnswersOracle.plain(response, broker, ignored));
                 }
                 outcomes.add(JSON.readTree(responses.get(0).toString().replace(user.asText(), "{user}")));

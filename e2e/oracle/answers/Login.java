@@ -1,6 +1,7 @@
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.PasswordCallback;
@@ -9,7 +10,7 @@ import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 
-/** A SASL login with PLAIN or SCRAM. */
+/** A SASL login with PLAIN, SCRAM or an unsigned token. */
 final class Login {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
@@ -27,6 +28,10 @@ final class Login {
         if (route.mechanism().equals("PLAIN")) {
             String token = "\0" + route.user() + "\0" + route.password();
             return errorOf(authenticate(exchange, token.getBytes(StandardCharsets.UTF_8)));
+        }
+        if (route.mechanism().equals("OAUTHBEARER")) {
+            String message = "n,,\1auth=Bearer " + tokenWithGroups(route.user()) + "\1\1";
+            return errorOf(authenticate(exchange, message.getBytes(StandardCharsets.UTF_8)));
         }
         SaslClient scram = new ScramSaslClient(ScramMechanism.forMechanismName(route.mechanism()), callbacks -> {
             for (Callback callback : callbacks) {
@@ -46,6 +51,18 @@ final class Login {
             token = scram.evaluateChallenge(response.get("authBytes").binaryValue());
         }
         return 0;
+    }
+
+    /** The token of a user without ACLs, who is in the two groups that have those of {@code user}. */
+    private static String tokenWithGroups(String user) {
+        long expiry = System.currentTimeMillis() / 1000 + 86_400;
+        JsonNode claims = NODES.objectNode().put("sub", "member").put("exp", expiry)
+            .set("groups", NODES.arrayNode().add(user + ".0").add(user + ".1"));
+        return encode(NODES.objectNode().put("alg", "none")) + "." + encode(claims) + ".";
+    }
+
+    private static String encode(JsonNode part) {
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(part.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     private static JsonNode authenticate(Exchange exchange, byte[] token) throws Exception {

@@ -21,6 +21,10 @@ record Route(String listener, String user, String mechanism, String password, St
         return new Route(listener, user, mechanism, password, name);
     }
 
+    Route withMechanism(String mechanism) {
+        return new Route(listener, user, mechanism, password, name);
+    }
+
     boolean needsSasl() {
         return !user.isEmpty() || !name.isEmpty();
     }

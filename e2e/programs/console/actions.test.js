@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 
-import { call, column, eventually, file, inspect, ottla, serve, shows, signalPart, start, stop, up, visit } from "./support.js";
+import { call, column, eventually, file, inspect, inspectBothWidths, ottla, serve, shows, signalPart, start, stop, up, visit } from "./support.js";
 
 const ready = await up("shop.yaml");
 const { url } = ready.console;
@@ -115,10 +115,55 @@ test("a read-only console shows a broker's configs, and deletes nothing", async 
   await stop(other.child);
 });
 
-test("the source does not claim that a link copies", async (t) => {
+test("the source shows a link as its target reports it, and claims nothing without the target", async (t) => {
   const page = await visit(t, `${url}/#/shop/links`);
-  await shows(page, "is not known here");
-  assert.equal(await page.locator("main .good").count(), 0);
+  const link = page.locator("main .card", { hasText: "default/dr" });
+  await link.locator("h2 .good", { hasText: "Mirroring" }).waitFor();
+  assert.equal(await link.locator(".warning").count(), 0);
+  await inspectBothWidths(page, "source");
+
+  await page.route("**/api/links?cluster=standby", (route) => route.fulfill({ status: 401, json: { kind: "login" } }));
+  await link.getByText("is not known here").waitFor();
+  assert.equal(await link.locator(".good, .warning").count(), 0);
+});
+
+test("a topic's header says what it keeps", async (t) => {
+  const page = await visit(t, url);
+  for (const [name, configs, retention, policy] of [
+    ["limited", ["retention.ms=216000000", "retention.bytes=1073741824"], "60 hours or 1.0 GiB per partition", "delete"],
+    ["compacted", ["cleanup.policy=compact", "retention.ms=1000"], "Latest value of each key", "compact"],
+    ["unlimited", ["retention.ms=-1"], "Unlimited", "delete"],
+  ]) {
+    cli(["topics", "create", name, ...configs.flatMap((config) => ["--config", config])]);
+    await page.goto(`${url}/#/shop/topics/${name}`);
+    await shows(page, `Retention${retention}Cleanup policy${policy}Offsets`);
+    await inspectBothWidths(page, name);
+    cli(["topics", "delete", name]);
+  }
+});
+
+test("on a phone the navigation folds away, and names wrap between their words", async (t) => {
+  const name = "warehouse.inventory.reservations_confirmed";
+  cli(["topics", "create", name]);
+  t.after(() => cli(["topics", "delete", name]));
+
+  const page = await visit(t, `${url}/#/shop/overview`, { viewport: { width: 390, height: 800 } });
+  const pages = page.getByRole("navigation", { name: "Pages" });
+  const menu = page.getByRole("button", { name: "Menu", expanded: false });
+  await menu.waitFor();
+  assert.equal(await pages.isVisible(), false);
+  await menu.click();
+  await pages.getByRole("link", { name: "Topics" }).click();
+  await pages.waitFor({ state: "hidden" });
+
+  const linesOfWords = await page.locator("td a", { hasText: name }).evaluate((link) =>
+    [...link.childNodes].filter((node) => node.textContent).map((word) => {
+      const range = link.ownerDocument.createRange();
+      range.selectNode(word);
+      return [word.textContent, range.getClientRects().length];
+    }),
+  );
+  assert.deepEqual(linesOfWords, [["warehouse.", 1], ["inventory.", 1], ["reservations_", 1], ["confirmed", 1]]);
 });
 
 test("no page is wider than a phone", SLOW, async (t) => {

@@ -97,14 +97,15 @@ export async function eventually(check) {
 }
 
 /** A page in a browser profile of its own. A script error, a blocked resource or a request elsewhere fails the test. */
-export async function visit(test, url, options = {}) {
+export async function visit(test, url, { otherOrigins = [], ...options } = {}) {
   const context = await browser.newContext({ viewport: { width: 1360, height: 860 }, ...options });
   const [page, faults] = [await context.newPage(), []];
   page.setDefaultTimeout(LIMIT_MS);
   page.on("pageerror", (error) => faults.push(error.stack));
   page.on("dialog", (dialog) => faults.push(`a script opened the dialog ${dialog.message()}`));
   page.on("console", (line) => /Content Security Policy|Trusted/.test(line.text()) && faults.push(line.text()));
-  page.on("request", (request) => request.url().startsWith(new URL(url).origin) || faults.push(request.url()));
+  const origins = [new URL(url).origin, ...otherOrigins];
+  page.on("request", (request) => origins.some((origin) => request.url().startsWith(origin)) || faults.push(request.url()));
   test.after(async () => {
     await context.close();
     assert.deepEqual(faults, []);

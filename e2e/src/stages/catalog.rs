@@ -114,6 +114,8 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("mirror-drill", Recovery, 100, "promotion, failover and both ways back under a Kafka Streams application", &[Java], super::recovery::mirror_drill::run),
     Stage::extra("own-logs", Recovery, 55, "nine client libraries read copied, failed-back, tiered, restored and repaired logs", &[Java, Go, Python, Node], super::recovery::own_logs::run),
     Stage::extra("kerberos-migration", Security, 120, "a link migrates from a Kerberised Apache Kafka: expiring tickets, a KDC outage, a new keytab", &[Java, Kerberos], super::security::kerberos_migration::run),
+    Stage::extra("keycloak", Security, 220, "people sign in at Keycloak, to the console in Chromium and with ottla login: groups, refreshes, an outage", &[Browser, Java, Openssl], super::security::keycloak::run),
+    Stage::extra("aws-iam", Security, 15, "the command line and a link log in with AWS IAM, and AWS's signer library checks each signature", &[Python], super::security::aws_iam::run),
     Stage::extra("active-directory", Security, 40, "Samba as a domain controller: a keytab that names the account; a link to another realm", &[Kerberos, Samba, Root], super::security::active_directory::run),
     Stage::extra("mirror-peers", Recovery, 240, "mirror links with MirrorMaker 2, Kafka 2.8, Apache Kafka as the target, TLS and killed workers", &[Java], super::recovery::mirror_peers::run),
     Stage::extra("compat-librdkafka", Compatibility, 100, "librdkafka's own tests; with --full also those of its share consumer", &[Cmake, Root], super::compatibility::compat_librdkafka::run),

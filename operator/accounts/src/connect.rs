@@ -17,11 +17,11 @@ pub async fn missing_connect_rights<E: Env>(
     connect: &ManagedConnect,
     name: &str,
 ) -> Result<Option<Verdict>, ClientError> {
-    let mut acls = match client.describe_acls(&acls_of(name)).await {
+    let mut acls = match client.describe_acls(&acls_of(&security::Principal::user(name))).await {
         Err(error) if lacks_authorizer(&error) => return Ok(None),
         acls => acls?,
     };
-    acls.extend(client.describe_acls(&acls_of("*")).await?);
+    acls.extend(client.describe_acls(&acls_of(&security::Principal::user("*"))).await?);
     let topics = client.describe_topics(&connect.storage_topics()).await.into_iter();
     let absent = topics.filter(|(_, found)| {
         found.as_ref().is_err_and(|it| it.code() == Some(ErrorCode::UnknownTopicOrPartition))

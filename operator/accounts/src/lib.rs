@@ -1,11 +1,11 @@
 //! Reads and changes what Kafka stores for a principal, for the operator and for `ottla up`.
 //!
-//! Invariant: carries out the changes of `plan::kinds::users` and decides none; knows no Kubernetes. A `name` is a principal
-//! without `User:`.
+//! Invariant: carries out the changes of `plan::kinds::users` and decides none; knows no Kubernetes.
 
 mod connect;
 
 pub use connect::missing_connect_rights;
+pub use security::Principal;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,8 +45,12 @@ impl Catalog {
     ///
     /// # Errors
     /// A part cannot be read.
-    pub async fn account<E: Env>(&self, client: &Client<E>, name: &str) -> Result<Account, ClientError> {
-        self.partial_account(client, name, &UserPart::ALL.into()).await
+    pub async fn account<E: Env>(
+        &self,
+        client: &Client<E>,
+        principal: &Principal,
+    ) -> Result<Account, ClientError> {
+        self.partial_account(client, principal, &UserPart::ALL.into()).await
     }
 
     /// Like [`Self::account`], but leaves out a part that the cluster refuses to describe, unless it is `required`.
@@ -56,15 +60,18 @@ impl Catalog {
     pub async fn partial_account<E: Env>(
         &self,
         client: &Client<E>,
-        name: &str,
+        principal: &Principal,
         required: &BTreeSet<UserPart>,
     ) -> Result<Account, ClientError> {
         let leave_out = |part: UserPart, error: &ClientError| {
             if error.is_refusal() && !required.contains(&part) { Ok(()) } else { Err(error.clone()) }
         };
         let mut account = Account::default();
+        let name = principal.name();
 
+        // The credentials and quotas with a group's name are those of a user.
         match &self.credentials {
+            _ if principal.is_group() => {}
             Ok(all) => {
                 for (mechanism, (iterations, standing)) in all.get(name).into_iter().flatten() {
                     account.credentials.insert(*mechanism, *iterations);
@@ -77,6 +84,7 @@ impl Catalog {
         }
 
         match &self.quotas {
+            _ if principal.is_group() => {}
             Ok(all) => {
                 let quotas = all.get(&QuotaEntity::user(name)).into_iter().flatten();
                 account.quotas =
@@ -85,7 +93,7 @@ impl Catalog {
             Err(error) => leave_out(UserPart::Quotas, error)?,
         }
 
-        match client.describe_stored_acls(&acls_of(name)).await {
+        match client.describe_stored_acls(&acls_of(principal)).await {
             Ok(acls) => {
                 account.suspended_acls = suspended(&acls).cloned().collect();
                 account.acls = Some(acls.into_keys().collect());
@@ -137,10 +145,11 @@ pub fn lacks_authorizer(error: &ClientError) -> bool {
 /// The first failure.
 pub async fn apply<E: Env>(
     client: &Client<E>,
-    name: &str,
+    principal: &Principal,
     changes: &Changes,
     password: Option<&str>,
 ) -> Result<(), ClientError> {
+    let name = principal.name();
     let created = first_error(client.create_acls(&changes.create_acls).await);
     let removable =
         changes.delete_acls.iter().filter(|acl| created.is_ok() || acl.permission == Permission::Allow);
@@ -164,14 +173,17 @@ pub async fn apply<E: Env>(
 /// A request failed.
 pub async fn delete<E: Env>(
     client: &Client<E>,
-    name: &str,
+    principal: &Principal,
     parts: &[UserPart],
 ) -> Result<Vec<UserPart>, ClientError> {
+    let name = principal.name();
     let mut remaining = Vec::new();
     for part in parts {
         match part {
+            // These would be the parts of a user with the group's name.
+            UserPart::Credentials | UserPart::Quotas if principal.is_group() => {}
             UserPart::Credentials => delete_credentials(client, name, &ScramMechanism::ALL).await?,
-            UserPart::Acls => match client.delete_acls(&[acls_of(name)]).await {
+            UserPart::Acls => match client.delete_acls(&[acls_of(principal)]).await {
                 Err(error) if lacks_authorizer(&error) => remaining.push(*part),
                 deleted => drop(deleted?),
             },
@@ -185,8 +197,8 @@ pub async fn delete<E: Env>(
     Ok(remaining)
 }
 
-fn acls_of(name: &str) -> AclFilter {
-    AclFilter { principal: Some(format!("User:{name}")), ..AclFilter::default() }
+fn acls_of(principal: &Principal) -> AclFilter {
+    AclFilter { principal: Some(principal.to_string()), ..AclFilter::default() }
 }
 
 async fn alter_quotas<E: Env>(

@@ -24,6 +24,7 @@ mod schema_registry;
 mod security;
 mod security_rules;
 mod service_accounts;
+mod sign_in;
 mod storage;
 mod topic_policy;
 
@@ -40,6 +41,7 @@ pub use remote_storage::{
 pub use restore::Restore;
 pub use schema_registry::{RegistryIngress, RegistryService, SchemaRegistry, ServiceType};
 pub(crate) use security_rules::check_grants;
+pub use sign_in::SignIn;
 pub use storage::*;
 pub(crate) use topic_policy::check_policies;
 pub use topic_policy::{ConfigLimit, CountRange, PolicyAction, TopicPolicy, TopicTotals};
@@ -48,7 +50,8 @@ pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, transitio
 pub use security::{
     CaKeySource, CaSource, CertificateAuthorities, CertificateSubject, ClusterAuthorization,
     ClusterAuthorizationType, ImportedCa, IssuerRef, ListenerAuthentication, ListenerAuthenticationType,
-    ListenerCertificate, MirrorAccess, MirrorNamespace, TlsVersion, UserNamespace, security_protocol,
+    ListenerCertificate, MirrorAccess, MirrorNamespace, RequiredClaim, TlsVersion, UserNamespace,
+    security_protocol,
 };
 
 /// Desired state of a Kafka cluster.

@@ -111,6 +111,9 @@ impl LinkSide {
             ("authentication.certificate", login.and_then(|login| login.certificate.as_ref())),
             ("authentication.key", login.and_then(|login| login.key.as_ref())),
             ("authentication.keytab", login.and_then(|login| login.keytab.as_ref())),
+            ("authentication.accessKeyId", login.and_then(|login| login.access_key_id.as_ref())),
+            ("authentication.secretAccessKey", login.and_then(|login| login.secret_access_key.as_ref())),
+            ("authentication.sessionToken", login.and_then(|login| login.session_token.as_ref())),
         ];
         fields.into_iter().filter_map(|(field, source)| Some((field, source?)))
     }
@@ -173,6 +176,23 @@ pub struct LinkAuthentication {
     #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 260)))]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub service_kdcs: Option<Vec<String>>,
+    /// For `aws-iam`: the ID of an access key. A pod's own AWS identity is never used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub access_key_id: Option<SecretKeyRef>,
+    /// For `aws-iam`: the secret of that key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret_access_key: Option<SecretKeyRef>,
+    /// For `aws-iam`: the session token, if the key is temporary.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub session_token: Option<SecretKeyRef>,
+    /// For `aws-iam`: the brokers' region, such as `eu-west-1`. Defaults to the one in their host names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub region: Option<String>,
+    /// For `aws-iam`: a role to assume with the access key, for example in the cluster's account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 2048))]
+    pub role_arn: Option<String>,
 }
 
 /// The type of a link's credentials.
@@ -193,6 +213,9 @@ pub enum LinkAuthenticationType {
     /// SASL GSSAPI, with a keytab.
     #[serde(rename = "kerberos")]
     Kerberos,
+    /// SASL AWS_MSK_IAM, for Amazon MSK.
+    #[serde(rename = "aws-iam")]
+    AwsIam,
 }
 
 /// The pods of a link.

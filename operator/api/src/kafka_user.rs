@@ -40,6 +40,11 @@ pub struct KafkaUserSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub user_name: Option<String>,
+    /// With `Group`, the resource holds the ACLs of the identity provider's group `userName`, which apply to every
+    /// user whose token lists it in the `groupsClaim` of a listener. Only the cluster's own namespace may declare a
+    /// group. Defaults to `User`. Immutable once the user exists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub principal_type: Option<PrincipalType>,
     /// How the user authenticates. Without it, the operator manages no credentials and writes no Secret, as
     /// for a user of a `kerberos` or `oauth` listener.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -62,6 +67,15 @@ pub struct KafkaUserSpec {
     /// and replaces those that this spec declares. It has an effect only in the cluster's own namespace.
     #[serde(default)]
     pub adopt: bool,
+}
+
+/// What a `KafkaUser` stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum PrincipalType {
+    /// One user.
+    User,
+    /// A group of an identity provider. It has no credentials and no quotas.
+    Group,
 }
 
 /// How a user authenticates.
@@ -231,12 +245,18 @@ impl KafkaUserSpec {
         self.authentication.as_ref()?.service_account_name.as_deref()
     }
 
+    /// Whether the principal is a group.
+    pub fn is_group(&self) -> bool {
+        self.principal_type == Some(PrincipalType::Group)
+    }
+
     /// [`Self::principal_in`] the namespace `default`.
     pub fn principal_name(&self, resource_name: &str) -> String {
         self.principal_in("default", resource_name)
     }
 
-    /// The name of the principal, without `User:`, for a resource with this namespace and `metadata.name`.
+    /// The name of the principal, without `User:`, for a resource with this namespace and `metadata.name`. That of a
+    /// group starts with `Group:`.
     pub fn principal_in(&self, namespace: &str, resource_name: &str) -> String {
         if let Some(account) = self.service_account_name() {
             return format!("system:serviceaccount:{namespace}:{account}");
@@ -244,6 +264,7 @@ impl KafkaUserSpec {
 
         let name = self.user_name.as_deref().unwrap_or(resource_name);
         match self.authentication_type() {
+            _ if self.is_group() => format!("Group:{name}"),
             Some(kind) if kind.is_certificate() => format!("CN={name}"),
             _ => name.to_owned(),
         }

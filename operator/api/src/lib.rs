@@ -50,9 +50,9 @@ pub use kafka_schema::{Compatibility, KafkaSchemaSpec, KafkaSchemaStatus, Schema
 pub use kafka_topic::{Drift, DriftMode, KafkaTopicSpec, TopicRestore};
 pub use kafka_user::{
     AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, IssuedCertificate,
-    KafkaUserSpec, KafkaUserStatus, Password, PasswordSource, Rate, SecretKeyRef, SecretMetadata,
-    SecretTemplate, UserAuthentication, UserAuthenticationType, UserAuthorization, UserAuthorizationType,
-    UserPart, UserQuotas, UserTemplate,
+    KafkaUserSpec, KafkaUserStatus, Password, PasswordSource, PrincipalType, Rate, SecretKeyRef,
+    SecretMetadata, SecretTemplate, UserAuthentication, UserAuthenticationType, UserAuthorization,
+    UserAuthorizationType, UserPart, UserQuotas, UserTemplate,
 };
 pub use quantity::{InvalidQuantity, Quantity, thousandths};
 pub use resource::{

@@ -63,7 +63,8 @@ pub struct Endpoint {
     /// The credentials.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authentication: Option<EndpointAuthentication>,
-    /// A Kafka client's properties file, in place of `tls` and `authentication`; for PKCS#12 and OAUTHBEARER.
+    /// A Kafka client's properties file, in place of `tls` and `authentication`; for PKCS#12, OAUTHBEARER and the
+    /// AWS identity of the machine.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub properties_file: Option<String>,
     /// If set, the link uses only topics and groups whose names on this cluster start with one of these.
@@ -136,6 +137,23 @@ pub struct EndpointAuthentication {
     #[schemars(length(min = 1, max = 16), inner(length(min = 1, max = 260)))]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub service_kdcs: Option<Vec<String>>,
+    /// For `aws-iam`: a file with the ID of an access key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub access_key_id_file: Option<String>,
+    /// For `aws-iam`: a file with the secret of that key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret_access_key_file: Option<String>,
+    /// For `aws-iam`: a file with the session token, if the key is temporary.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub session_token_file: Option<String>,
+    /// For `aws-iam`: the brokers' region, such as `eu-west-1`. Defaults to the one in their host names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub region: Option<String>,
+    /// For `aws-iam`: a role to assume with the access key, for example in the cluster's account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 2048))]
+    pub role_arn: Option<String>,
 }
 
 fn is_topic_name(text: &str) -> bool {
@@ -193,6 +211,7 @@ impl WorkerConfig {
             let certificate = [login.certificate_file.is_some(), login.key_file.is_some()];
             let password = [login.username.is_some(), login.password_file.is_some()];
             let kerberos = [login.principal.is_some(), login.keytab_file.is_some(), login.kdcs.is_some()];
+            let aws = [login.access_key_id_file.is_some(), login.secret_access_key_file.is_some()];
             let (needed, message): (&[bool], _) = match login.kind {
                 LinkAuthenticationType::Tls => {
                     require(
@@ -206,13 +225,29 @@ impl WorkerConfig {
                     &kerberos,
                     "type kerberos takes principal, keytabFile, kdcs and serviceName, and nothing else",
                 ),
+                LinkAuthenticationType::AwsIam => {
+                    require(endpoint.tls.is_some(), &format!("{side}.tls"), "is needed for the type aws-iam");
+                    (
+                        &aws,
+                        "type aws-iam takes accessKeyIdFile and secretAccessKeyFile, and no other credentials",
+                    )
+                }
                 _ => (&password, "this type takes username and passwordFile, and nothing else"),
             };
-            let given = certificate.iter().chain(&password).chain(&kerberos).filter(|is_set| **is_set);
+            let given =
+                certificate.iter().chain(&password).chain(&kerberos).chain(&aws).filter(|is_set| **is_set);
             let holds = !needed.contains(&false)
                 && given.count() == needed.len()
                 && (login.service_name.is_none() || login.kind == LinkAuthenticationType::Kerberos);
             require(holds, &format!("{side}.authentication"), message);
+
+            let aws_options = [&login.session_token_file, &login.region, &login.role_arn];
+            require(
+                login.kind == LinkAuthenticationType::AwsIam
+                    || aws_options.iter().all(|option| option.is_none()),
+                &format!("{side}.authentication"),
+                "sessionTokenFile, region and roleArn apply only to the type aws-iam: remove them",
+            );
 
             let has_realm = login.service_realm.is_some();
             require(

@@ -26,6 +26,10 @@ pub mod groups;
 #[cfg(feature = "import")]
 pub mod import;
 pub mod install_scripts;
+#[cfg(feature = "sign-in")]
+pub mod login;
+#[cfg(feature = "sign-in")]
+pub mod logout;
 pub mod mirror;
 pub mod nodes;
 #[cfg(feature = "perf")]
@@ -115,6 +119,10 @@ pub enum Command {
     Down(down::Down),
     #[command(subcommand)]
     Profiles(profiles::Profiles),
+    #[cfg(feature = "sign-in")]
+    Login(login::Login),
+    #[cfg(feature = "sign-in")]
+    Logout(logout::Logout),
     Demo(demo::Demo),
     #[cfg(feature = "console")]
     Console(console::Console),
@@ -176,6 +184,10 @@ pub async fn run(env: Machine, command: Command, root: fn() -> clap::Command) ->
         Command::Up(command) => up::run(env, command).await,
         Command::Down(command) => down::run(env, &command).await,
         Command::Profiles(command) => profiles::run(env, command).await,
+        #[cfg(feature = "sign-in")]
+        Command::Login(command) => login::run(env, command).await,
+        #[cfg(feature = "sign-in")]
+        Command::Logout(command) => logout::run(command).await,
         Command::Version => output::write(&root().render_version()).map(|()| 0),
         #[cfg(feature = "console")]
         Command::Console(command) => console::run(env, command).await,

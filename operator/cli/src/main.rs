@@ -80,6 +80,8 @@ fn main() -> ExitCode {
     };
     let result = env::machine::run(thread_count, |env| commands::run(env, cli.command, Cli::command));
     profiles::forwarding::stop_all();
+    #[cfg(feature = "sign-in")]
+    session::sign_in::saved::finish_refreshing();
 
     let outcome = result.unwrap_or_else(|error| {
         Err(CommandError::new(format!("cannot start the runtime: {error}"), "ulimit -u"))

@@ -9,4 +9,6 @@ pub mod port_forwards;
 pub mod profiles;
 #[cfg(feature = "schemas")]
 pub mod registry;
+#[cfg(feature = "sign-in")]
+pub mod sign_in;
 pub mod variables;

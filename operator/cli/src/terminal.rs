@@ -1,6 +1,8 @@
 //! What a command reads from its user and shows: output, errors, hints, confirmations, times and sizes.
 
 pub mod base64;
+#[cfg(feature = "sign-in")]
+pub mod browser;
 pub mod confirm;
 pub mod escapes;
 pub mod failure;

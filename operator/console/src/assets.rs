@@ -51,6 +51,7 @@ const FILES: &[(&str, &str)] = files![
     "pages/records/search.js",
     "pages/reset.js",
     "pages/schemas.js",
+    "pages/sign-in.js",
     "pages/topic-actions.js",
     "pages/topic.js",
     "pages/topics.js",
@@ -60,7 +61,8 @@ const FILES: &[(&str, &str)] = files![
 ];
 
 pub fn get(path: &str) -> Option<Response> {
-    let path = if path == "/" { "index.html" } else { path.strip_prefix('/')? };
+    let is_page = path == "/" || path == sign_in::REDIRECT_PATH;
+    let path = if is_page { "index.html" } else { path.strip_prefix('/')? };
     let (_, text) = FILES.iter().find(|(name, _)| *name == path)?;
     let kind = match path.rsplit_once('.')?.1 {
         "html" => "text/html; charset=utf-8",

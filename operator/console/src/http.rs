@@ -7,18 +7,18 @@ use std::time::Duration;
 use bytes::Bytes;
 use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
-use hyper::header::{CONTENT_TYPE, COOKIE, HOST, HeaderMap, HeaderValue, ORIGIN, SET_COOKIE};
+use hyper::header::{CONTENT_TYPE, HeaderValue};
 use hyper::{Method, Request};
 use process::http::Response;
 use serde_json::json;
 
 use crate::call::{Call, parse_body, reply};
+use crate::cookies::{Cookies, Kept};
 use crate::error::{Kind, Result};
 use crate::guard::{check_origin, header};
-use crate::logins::fingerprint;
 use crate::session::Session;
 use crate::target::Target;
-use crate::{Console, assets, pages};
+use crate::{Console, assets, pages, sign_ins};
 
 const HEADERS: [(&str, &str); 6] = [
     (
@@ -82,10 +82,14 @@ async fn route(console: &Console, request: Request<Incoming>) -> Result<Response
         return Err(Kind::Invalid.error("The body must have the Content-Type application/json."));
     }
 
+    let cookies = Cookies { headers, has_tls: console.has_tls };
     let targets = console.targets().await?;
+    if is_post && name == "sign-in-finish" {
+        return sign_ins::finish(console, &targets, &cookies, &read(body, LOGIN_BYTES_MAX).await?).await;
+    }
     if name == "clusters" {
         let unlisted = console.unlisted().await;
-        let clusters: Vec<_> = targets.iter().map(|target| describe(console, target, headers)).collect();
+        let clusters: Vec<_> = targets.iter().map(|target| describe(console, target, &cookies)).collect();
         return Ok(reply(&json!({
             "version": env!("CARGO_PKG_VERSION"),
             "writes": console.allows_writes,
@@ -104,14 +108,21 @@ async fn route(console: &Console, request: Request<Incoming>) -> Result<Response
     match (is_post, name) {
         (true, "login") => {
             let form = parse_body(&read(body, LOGIN_BYTES_MAX).await?)?;
-            Ok(with_cookie(console, target, headers, &console.logins.log_in(target, form).await?))
+            let cookie = console.logins.log_in(target, form).await?;
+            let mut response = reply(&json!({}));
+            cookies.set(&mut response, &target.key, &cookie, Kept::UntilBrowserCloses);
+            Ok(response)
         }
+        (true, "sign-in-start") => sign_ins::start(console, target, &cookies).await,
         (true, "logout") => {
-            console.logins.log_out(target, cookie(target, headers));
-            Ok(with_cookie(console, target, headers, ""))
+            console.logins.log_out(target, cookies.get(&target.key));
+            let mut response = reply(&json!({}));
+            cookies.remove(&mut response, &target.key);
+            Ok(response)
         }
         _ => {
-            let session = session(console, target, headers)?;
+            let session = session(console, target, &cookies)?;
+            session.require_valid_token()?;
             session.touch(target);
             let body = read(body, BODY_BYTES_MAX).await?;
             let client =
@@ -130,18 +141,22 @@ async fn read(body: Incoming, bytes_max: usize) -> Result<Bytes> {
 }
 
 /// What anyone may know of a cluster.
-fn describe(console: &Console, target: &Target, headers: &HeaderMap) -> serde_json::Value {
-    let session = console.logins.find(target, cookie(target, headers));
-    let user = session.and_then(|session| session.user.clone());
+fn describe(console: &Console, target: &Target, cookies: &Cookies<'_>) -> serde_json::Value {
+    let session = console.logins.find(target, cookies.get(&target.key));
+    let user = session.as_ref().and_then(|session| session.user.clone());
 
     let mut described = json!({"key": target.key, "methods": target.methods(), "user": user});
+    if let Some(session) = &session {
+        described["groups"] = json!(*session.groups.lock());
+        described["signedIn"] = json!(session.signed_in().is_some());
+    }
     if target.is_only_observed() {
         described["readOnly"] = json!(true);
     }
     described
 }
 
-fn session(console: &Console, target: &Target, headers: &HeaderMap) -> Result<Arc<Session>> {
+fn session(console: &Console, target: &Target, cookies: &Cookies<'_>) -> Result<Arc<Session>> {
     match target.listeners.first() {
         None if target.is_external() => Err(Kind::Unavailable.error(format!(
             "KafkaExternalCluster {} is not connected, or uses Kerberos. See `ottla status`, or start the console with \
@@ -153,7 +168,7 @@ fn session(console: &Console, target: &Target, headers: &HeaderMap) -> Result<Ar
             target.key
         ))),
         Some(listener) if listener.authentication.is_some() => {
-            (console.logins.find(target, cookie(target, headers)))
+            (console.logins.find(target, cookies.get(&target.key)))
                 .ok_or_else(|| Kind::Login.error("Log in as a Kafka user."))
         }
         Some(listener) if console.allows_anonymous => console.logins.shared(target, listener),
@@ -163,33 +178,4 @@ fn session(console: &Console, target: &Target, headers: &HeaderMap) -> Result<Ar
             target.key
         ))),
     }
-}
-
-/// Browsers share cookies between ports, so the name has the port as well as the cluster.
-fn cookie_name(target: &Target, headers: &HeaderMap) -> String {
-    format!("ottla-{}", fingerprint(&format!("{} {}", header(headers, HOST).unwrap_or_default(), target.key)))
-}
-
-fn cookie<'a>(target: &Target, headers: &'a HeaderMap) -> &'a str {
-    let name = format!("{}=", cookie_name(target, headers));
-    // Other programs on this host may have set cookies that are not ASCII.
-    let pairs =
-        headers.get_all(COOKIE).into_iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b';'));
-    let mut pairs = pairs.filter_map(|pair| std::str::from_utf8(pair).ok());
-    pairs.find_map(|pair| pair.trim().strip_prefix(&name)).unwrap_or_default()
-}
-
-/// An empty `value` removes the cookie.
-fn with_cookie(console: &Console, target: &Target, headers: &HeaderMap, value: &str) -> Response {
-    let is_https =
-        console.has_tls || header(headers, ORIGIN).is_some_and(|origin| origin.starts_with("https:"));
-    let cookie = format!(
-        "{}={value}; Path=/; HttpOnly; SameSite=Strict{}{}",
-        cookie_name(target, headers),
-        if is_https { "; Secure" } else { "" },
-        if value.is_empty() { "; Max-Age=0" } else { "" },
-    );
-    let mut response = reply(&json!({}));
-    response.headers_mut().extend(HeaderValue::try_from(cookie).map(|cookie| (SET_COOKIE, cookie)));
-    response
 }

@@ -7,6 +7,7 @@
 
 mod assets;
 mod call;
+mod cookies;
 mod error;
 mod guard;
 mod http;
@@ -15,6 +16,8 @@ mod pages;
 mod records;
 mod resources;
 mod session;
+mod sign_ins;
+mod signed_in;
 mod snapshot;
 mod target;
 
@@ -67,6 +70,7 @@ pub struct Console {
     hosts: Hosts,
     has_tls: bool,
     logins: Logins,
+    sign_ins: Semaphore,
     reads: Semaphore,
 }
 
@@ -98,6 +102,7 @@ impl Console {
             hosts: Hosts { names: settings.hosts, allows_any_ip_address: false },
             has_tls: false,
             logins: Logins::new(env),
+            sign_ins: Semaphore::new(sign_ins::IN_PROGRESS_MAX),
             reads: Semaphore::new(READS_IN_PROGRESS_MAX),
         })
     }

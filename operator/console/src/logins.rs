@@ -16,6 +16,7 @@ use tokio::sync::Semaphore;
 
 use crate::error::{Error, Kind, Result};
 use crate::session::{Credential, Session};
+use crate::signed_in::SignedIn;
 use crate::target::{Listener, Target};
 
 /// A further login ends the session that has been idle for longest.
@@ -106,7 +107,8 @@ impl Logins {
                     tracing::info!(cluster = target.key, user, "logged in");
                     self.failures.lock().remove(&name);
                     let cookie = new_cookie()?;
-                    self.insert(key(target, &cookie), Some(user), credential, listener, client);
+                    let session = self.insert(key(target, &cookie), Some(user), credential, listener, client);
+                    session.read_groups().await;
                     return Ok(cookie);
                 }
                 Err(error @ ClientError::Authentication { .. }) => {
@@ -120,8 +122,40 @@ impl Logins {
         Err(failure)
     }
 
+    /// Logs in with the access token of a sign-in, at the listener that names its provider. Returns the session's cookie.
+    pub async fn sign_in(&self, target: &Target, signed_in: Arc<SignedIn>) -> Result<String> {
+        let (listener, _) = target.sign_in_listener()?;
+        let token_name = token_name(signed_in.access_token().expose());
+        let credential = Credential::SignedIn(signed_in);
+        let client = credential.client(&self.env, listener)?;
+        client.refresh().await.map_err(|error| match error {
+            ClientError::Authentication { .. } => {
+                tracing::info!(cluster = target.key, %error, "login failed after a sign-in");
+                Kind::Refused.error(format!(
+                    "You have signed in, but the cluster refuses the token: {error}. Ask an administrator to compare \
+                     the listener's audience and claims with the token's."
+                ))
+            }
+            error => Error::from(error),
+        })?;
+
+        // Only Ottla's brokers report the principal.
+        let user = match client.describe_session().await {
+            Ok(session) => session.principal.strip_prefix("User:").unwrap_or(&session.principal).to_owned(),
+            Err(_) => token_name,
+        };
+        tracing::info!(cluster = target.key, user, "signed in");
+        let cookie = new_cookie()?;
+        let session = self.insert(key(target, &cookie), Some(user), credential, listener, client);
+        session.read_groups().await;
+        Ok(cookie)
+    }
+
     pub fn log_out(&self, target: &Target, cookie: &str) {
-        self.sessions.lock().remove(&key(target, cookie));
+        let Some(login) = self.sessions.lock().remove(&key(target, cookie)) else { return };
+        if let Some(signed_in) = login.session.signed_in() {
+            tokio::spawn(Arc::clone(signed_in).revoke());
+        }
     }
 
     /// Closes the connections of the sessions that have ended, and forgets their credentials.
@@ -191,7 +225,7 @@ fn read(form: Form) -> Result<(String, Credential)> {
         Form::Token { token } => {
             let token = token.trim();
             require(!token.is_empty(), "Enter an OAuth access token.")?;
-            (format!("token {}", fingerprint(token)), Credential::Token(token.into()))
+            (token_name(token), Credential::Token(token.into()))
         }
         Form::Certificate { certificate, key } => {
             require(key.contains("PRIVATE KEY-----"), "The key is not in PEM format. Choose user.key.")?;
@@ -201,6 +235,10 @@ fn read(form: Form) -> Result<(String, Credential)> {
             (name, Credential::Certificate { certificate, key: key.into() })
         }
     })
+}
+
+fn token_name(token: &str) -> String {
+    format!("token {}", fingerprint(token))
 }
 
 /// The subject of the first certificate in a PEM file.

@@ -18,6 +18,7 @@ use security::sasl::Mechanism;
 
 use crate::error::{Kind, Result};
 use crate::pages::copies::Copies;
+use crate::signed_in::SignedIn;
 use crate::snapshot::{Backlogs, Snapshots};
 use crate::target::{Authentication, Listener, Method, PropertyMap, Target};
 
@@ -38,6 +39,8 @@ pub enum Credential {
         password: Secret,
     },
     Token(Secret),
+    /// Tokens from an identity provider, which are refreshed.
+    SignedIn(Arc<SignedIn>),
     Certificate {
         certificate: String,
         key: Secret,
@@ -47,6 +50,8 @@ pub enum Credential {
 pub struct Session {
     /// The name in the page's header and in the log.
     pub user: Option<String>,
+    /// The groups in the user's token, as the brokers last reported them.
+    pub groups: Mutex<Vec<String>>,
     pub snapshots: Snapshots,
     pub backlogs: Backlogs,
     pub connect: admin::connect::Reader,
@@ -77,17 +82,19 @@ impl Credential {
             Self::FromProperties => None,
             Self::Password { .. } => Some(Method::Password),
             Self::Token(_) => Some(Method::Token),
+            Self::SignedIn(_) => Some(Method::SignIn),
             Self::Certificate { .. } => Some(Method::Certificate),
         }
     }
 
-    /// Its public and its secret part.
-    fn parts(&self) -> (&str, &str) {
+    /// Its public and its secret part; `None` for a sign-in, which never shares a session.
+    fn parts(&self) -> Option<(&str, &str)> {
         match self {
-            Self::FromProperties => ("", ""),
-            Self::Password { user, password } => (user, password.expose()),
-            Self::Token(token) => ("", token.expose()),
-            Self::Certificate { certificate, key } => (certificate, key.expose()),
+            Self::FromProperties => Some(("", "")),
+            Self::Password { user, password } => Some((user, password.expose())),
+            Self::Token(token) => Some(("", token.expose())),
+            Self::SignedIn(_) => None,
+            Self::Certificate { certificate, key } => Some((certificate, key.expose())),
         }
     }
 
@@ -158,6 +165,9 @@ impl Credential {
             (Self::Token(token), _) => {
                 Sasl::OAuthBearer { tokens: Arc::new(token.clone()), extensions: BTreeMap::new() }
             }
+            (Self::SignedIn(signed_in), _) => {
+                Sasl::OAuthBearer { tokens: Arc::clone(signed_in) as _, extensions: BTreeMap::new() }
+            }
             _ => return None,
         })
     }
@@ -174,6 +184,7 @@ impl Session {
     ) -> Arc<Self> {
         let session = Arc::new(Self {
             user,
+            groups: Mutex::default(),
             snapshots: Snapshots::default(),
             connect: Default::default(),
             checks: Default::default(),
@@ -207,15 +218,20 @@ impl Session {
 
     /// The client of the cluster's schema registry, if it has one.
     pub fn registry(&self, target: &Target) -> Result<Option<Arc<Registry>>> {
-        let Some(properties) = &target.registry else { return Ok(None) };
+        let Some(mut properties) = target.registry.clone() else { return Ok(None) };
+        // A refresh changes the keys, and so replaces the client.
+        if let Some(signed_in) = self.signed_in() {
+            properties.insert("bearer.auth.token".to_owned(), signed_in.access_token().expose().to_owned());
+        }
+
         let mut clients = self.clients.lock();
         if let Some((_, registry)) =
-            clients.registry.as_ref().filter(|(made_from, _)| made_from == properties)
+            clients.registry.as_ref().filter(|(made_from, _)| *made_from == properties)
         {
             return Ok(Some(Arc::clone(registry)));
         }
-        let registry = Arc::new(self.credential.registry(properties)?);
-        clients.registry = Some((properties.clone(), Arc::clone(&registry)));
+        let registry = Arc::new(self.credential.registry(&properties)?);
+        clients.registry = Some((properties, Arc::clone(&registry)));
         Ok(Some(registry))
     }
 
@@ -224,8 +240,7 @@ impl Session {
         *self.used.lock() = Instant::now();
         let listener = &mut self.clients.lock().listener;
         if !target.listeners.iter().any(|other| other.keys == listener.keys)
-            && let Some(new) =
-                target.listeners.iter().find(|new| new.authentication == listener.authentication)
+            && let Some(new) = target.listeners.iter().find(|new| new.takes_same_logins(listener))
         {
             *listener = new.clone();
         }
@@ -237,7 +252,28 @@ impl Session {
         let own = &self.clients.lock().listener;
         own.keys == listener.keys
             && own.authentication == listener.authentication
-            && self.credential.parts() == credential.parts()
+            && credential.parts().is_some_and(|parts| self.credential.parts() == Some(parts))
+    }
+
+    /// The tokens, if the user has signed in at an identity provider.
+    pub fn signed_in(&self) -> Option<&Arc<SignedIn>> {
+        match &self.credential {
+            Credential::SignedIn(signed_in) => Some(signed_in),
+            _ => None,
+        }
+    }
+
+    /// Fails while a sign-in's access token has expired, so that nothing cached is shown either.
+    pub fn require_valid_token(&self) -> Result<()> {
+        self.signed_in().map_or(Ok(()), |signed_in| signed_in.require_valid_token())
+    }
+
+    /// Updates [`Session::groups`]. They are only shown, so a failure leaves them as they are.
+    pub async fn read_groups(&self) {
+        let has_token = matches!(self.credential, Credential::Token(_) | Credential::SignedIn(_));
+        if has_token && let Ok(described) = self.client().describe_session().await {
+            *self.groups.lock() = described.groups;
+        }
     }
 
     fn idle_time(&self) -> Duration {
@@ -246,6 +282,7 @@ impl Session {
 
     pub fn has_ended(&self) -> bool {
         self.has_ended.load(Ordering::Relaxed)
+            || self.signed_in().is_some_and(|signed_in| signed_in.has_ended())
     }
 
     /// Replaces the client with one that has just logged in. Refused credentials end the session.
@@ -258,7 +295,8 @@ impl Session {
                 clients.kafka = client;
                 clients.reading = None;
             }
-            Err(error @ ClientError::Authentication { .. }) => {
+            // A token that has expired during an outage of the provider may still be refreshed.
+            Err(error @ ClientError::Authentication { .. }) if self.require_valid_token().is_ok() => {
                 tracing::info!(user = self.user, %error, "ended a session whose credentials the cluster refuses");
                 self.has_ended.store(true, Ordering::Relaxed);
             }
@@ -272,12 +310,20 @@ impl Session {
 /// Samples the cluster and checks the credentials, until the session ends.
 async fn maintain(session: Weak<Session>) {
     let mut logged_in = Instant::now();
+    let mut token: Option<Secret> = None;
     while let Some(session) = session.upgrade().filter(|session| !session.has_ended()) {
-        if logged_in.elapsed() >= LOGIN_INTERVAL {
+        // The connections of a sign-in follow its token, also where the brokers let them outlive one.
+        let current_token = session.signed_in().map(|signed_in| signed_in.access_token());
+        let has_new_token =
+            token.zip(current_token.as_ref()).is_some_and(|(old, new)| !old.matches(new.expose()));
+        token = current_token;
+
+        if has_new_token || logged_in.elapsed() >= LOGIN_INTERVAL {
             session.log_in_again().await;
+            session.read_groups().await;
             logged_in = Instant::now();
         }
-        if session.idle_time() < SAMPLING_MAX {
+        if session.idle_time() < SAMPLING_MAX && session.require_valid_token().is_ok() {
             session.snapshots.sample(&session).await
         } else {
             session.snapshots.forget()

@@ -11,6 +11,8 @@ use security::sasl::Mechanism;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use crate::error::{Error, Kind};
+
 /// The keys of a Kafka client's properties file.
 pub type PropertyMap = BTreeMap<String, String>;
 
@@ -38,6 +40,8 @@ pub struct Listener {
     /// With an `authentication`, they hold no credentials.
     pub keys: PropertyMap,
     pub authentication: Option<Authentication>,
+    /// The identity provider at which people get tokens for it.
+    pub sign_in: Option<sign_in::Settings>,
     pub tunnels: Option<Arc<dyn Tunnels>>,
 }
 
@@ -51,6 +55,7 @@ pub enum Authentication {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Method {
+    SignIn,
     Password,
     Token,
     Certificate,
@@ -86,7 +91,7 @@ impl Listener {
         let mut keys = truststore("", &cluster["status"]["certificates"]);
         keys.insert(BOOTSTRAP.to_owned(), spec["bootstrapServers"].as_str()?.to_owned());
         keys.insert(PROTOCOL.to_owned(), transport(spec["tls"].is_object()));
-        Some(Self { keys, authentication, tunnels: None })
+        Some(Self { keys, authentication, sign_in: None, tunnels: None })
     }
 
     pub fn method(&self) -> Option<Method> {
@@ -95,6 +100,13 @@ impl Listener {
             Authentication::Sasl(_) => Method::Password,
             Authentication::Certificate => Method::Certificate,
         })
+    }
+
+    /// Whether a session at `other` may move here. A sign-in's tokens go only to a listener of their issuer.
+    pub fn takes_same_logins(&self, other: &Self) -> bool {
+        let issuer = |listener: &Self| listener.sign_in.as_ref().map(|settings| settings.issuer.clone());
+        self.authentication == other.authentication
+            && issuer(other).is_none_or(|expected| issuer(self) == Some(expected))
     }
 
     /// What another client needs to know to connect here. It has no credentials.
@@ -141,7 +153,14 @@ impl Target {
                 }
             });
 
-            let secrets = ["sasl.", "ssl.key", "bearer.auth.", "basic.auth.", credentials::KEY_LOCATION];
+            let secrets = [
+                "sasl.",
+                "ssl.key",
+                "bearer.auth.",
+                "ottla.bearer.auth.",
+                "basic.auth.",
+                credentials::KEY_LOCATION,
+            ];
             keys.retain(|key, _| {
                 !secrets.iter().any(|start| key.trim_start_matches("schema.registry.").starts_with(start))
             });
@@ -154,10 +173,16 @@ impl Target {
             }
         }
 
+        let mut sign_in = None;
+        if authentication == Some(Authentication::Sasl(Mechanism::OAuthBearer)) {
+            let settings = sign_in::Settings::read(&|key| keys.get(key).cloned());
+            sign_in = settings.map_err(|error| format!("{}: {}", error.key, error.reason))?;
+        }
+
         Ok(Self {
             key: keys.get(BOOTSTRAP).and_then(|all| all.split(',').next()).unwrap_or_default().to_owned(),
             registry: keys.get(REGISTRY_URL).filter(|url| !url.is_empty()).map(|_| keys.clone()),
-            listeners: vec![Listener { keys, authentication, tunnels: None }],
+            listeners: vec![Listener { keys, authentication, sign_in, tunnels: None }],
             object: None,
         })
     }
@@ -189,7 +214,8 @@ impl Target {
             let is_preferred = is_internal == tunnels.is_none();
             let tunnels = tunnels.filter(|_| is_internal).cloned();
             properties.extend(tunnels.as_ref().map(|_| (NAME_CHECK.to_owned(), String::new())));
-            Some((is_preferred, Listener { keys: properties, authentication, tunnels }))
+            let sign_in = sign_in_settings(&spec["authentication"]);
+            Some((is_preferred, Listener { keys: properties, authentication, sign_in, tunnels }))
         };
 
         let mut listeners: Vec<_> =
@@ -198,11 +224,11 @@ impl Target {
             listeners.retain(|(_, listener)| listener.authentication.is_some());
         }
         if listeners.iter().any(|(is_preferred, _)| *is_preferred) {
-            listeners.retain(|(is_preferred, _)| *is_preferred);
+            listeners.retain(|(is_preferred, listener)| *is_preferred || listener.sign_in.is_some());
         }
 
+        listeners.sort_by_key(|(is_preferred, listener)| (!is_preferred, !listener.has_tls()));
         let mut listeners: Vec<Listener> = listeners.into_iter().map(|(_, listener)| listener).collect();
-        listeners.sort_by_key(|listener| !listener.has_tls());
         // A password that one listener has refused is not then sent unencrypted.
         if listeners.iter().filter(|listener| listener.method() == Some(Method::Password)).count() > 1 {
             let plain = Some(Authentication::Sasl(Mechanism::Plain));
@@ -248,10 +274,30 @@ impl Target {
     /// How users can log in; empty if they do not.
     pub fn methods(&self) -> Vec<Method> {
         let mut methods: Vec<Method> = self.listeners.iter().filter_map(Listener::method).collect();
+        if self.sign_in_listener().is_ok() {
+            methods.push(Method::SignIn);
+        }
         methods.sort();
         methods.dedup();
         methods
     }
+
+    /// The listener that people sign in for, and its provider.
+    pub fn sign_in_listener(&self) -> Result<(&Listener, &sign_in::Settings), Error> {
+        let found = self.listeners.iter().find_map(|listener| Some((listener, listener.sign_in.as_ref()?)));
+        found.ok_or_else(|| Kind::Invalid.error("No listener of this cluster has signIn. Reload the page."))
+    }
+}
+
+/// The provider of a listener's `authentication`, if that has `signIn`.
+fn sign_in_settings(authentication: &Value) -> Option<sign_in::Settings> {
+    let given: api::SignIn = serde_json::from_value(authentication["signIn"].clone()).ok()?;
+    Some(sign_in::Settings {
+        issuer: authentication["issuer"].as_str()?.to_owned(),
+        client_id: given.client_id,
+        scopes: given.scopes,
+        ca_certificates: given.ca_certificates,
+    })
 }
 
 /// The name of a `KafkaCluster` in addresses.

@@ -15,10 +15,11 @@ import { linksPage } from "./pages/links.js";
 import { loginPage } from "./pages/login.js";
 import { overviewPage } from "./pages/overview.js";
 import { schemasPage } from "./pages/schemas.js";
+import { finishSignIn, signInFailure } from "./pages/sign-in.js";
 import { topicsPage } from "./pages/topics.js";
 
 /** @import { Content } from "./lib/dom.js" */
-/** @typedef {{key: string, methods: string[], user: string | null, readOnly?: boolean}} Cluster */
+/** @typedef {{key: string, methods: string[], user: string | null, groups?: string[], signedIn?: boolean, readOnly?: boolean}} Cluster */
 /** @typedef {{version: string, writes: boolean, clusters: Cluster[], unlistedNamespaces: Record<string, string>}} Site */
 
 /** @type {[string, string, (view: View) => Content][]} */
@@ -41,10 +42,21 @@ const RETRY_MS = 3000;
 const main = h("main", { tabindex: -1 });
 const logo = h("img", { src: "icon.svg", alt: "" });
 const side = h("header", { class: "side" });
+/** On a phone, the button that unfolds the navigation. */
+const menu = h("button", { class: "menu", click: () => unfold(!side.matches(".unfolded")) }, "Menu");
 /** @type {View | undefined} */
 let current;
 /** @type {Site | undefined} */
 let site;
+
+/**
+ * @param {boolean} isUnfolded
+ * @returns {void}
+ */
+function unfold(isUnfolded) {
+  side.classList.toggle("unfolded", isUnfolded);
+  menu.setAttribute("aria-expanded", String(isUnfolded));
+}
 
 /** @returns {HTMLElement} */
 function themeChoice() {
@@ -76,16 +88,21 @@ function showSide(view, { clusters, writes, version }, cluster) {
   const item = (href, text, isCurrent, kind) => h("a", { href, "aria-current": isCurrent && kind }, text);
   const others = clusters.map(({ key }) => item(address([key, section]), key, key === view.cluster, "true"));
   const pages = cluster && PAGES.map(([name, title]) => item(address([cluster.key, name]), title, name === section, "page"));
+  const groups = cluster?.groups ?? [];
   const logOut = () => view.call("logout", {}, {}).then(() => open(), () => open());
+  unfold(false);
   fill(
     side,
     h("div", { class: "brand" }, logo, "Ottla", !writes && badge("plain", "Read-only")),
+    h("span", { class: "here" }, cluster?.key),
+    menu,
     h("nav", { class: "clusters", "aria-label": "Clusters" }, h("h2", {}, clusters.length > 1 ? "Clusters" : "Cluster"), others),
     h("nav", { class: "pages", "aria-label": "Pages" }, pages),
     h(
       "div",
       { class: "foot" },
-      cluster?.user && h("div", { class: "user" }, h("span", {}, cluster.user), h("button", { click: logOut }, "Log out")),
+      cluster?.user && h("div", { class: "user" }, h("span", {}, cluster.user), h("button", { click: logOut }, cluster.signedIn ? "Sign out" : "Log out")),
+      groups.length > 0 && h("span", { class: "muted groups" }, `Groups: ${groups.join(", ")}`),
       theme,
       h("span", { class: "muted" }, `Version ${version}`),
     ),
@@ -144,7 +161,7 @@ async function open(known) {
   }
   view.writes = known.writes && !known.clusters.find(({ key }) => key === view.cluster)?.readOnly;
   main.replaceChildren();
-  fill(main, unlisted(known), content(view, known));
+  fill(main, unlisted(known), signInFailure(), content(view, known));
   scrollTo(0, 0);
   const first = main.querySelector("[autofocus]");
   if (first instanceof HTMLElement) first.focus();
@@ -152,6 +169,8 @@ async function open(known) {
 }
 
 document.body.replaceChildren(h("button", { class: "skip", click: () => main.focus() }, "Skip to the page"), side, main);
+// A link to the current page changes no address.
+side.addEventListener("click", ({ target }) => target instanceof HTMLAnchorElement && unfold(false));
 addEventListener("hashchange", () => open(site));
 addEventListener("pagehide", () => current?.close());
 addEventListener("pageshow", (event) => event.persisted && open());
@@ -162,4 +181,4 @@ addEventListener("keydown", (event) => {
   event.preventDefault();
   box.focus();
 });
-open();
+finishSignIn().then(() => open());

@@ -102,6 +102,7 @@ fn is_kept(field: &Field<'_>, scope: Scope, key: &str, value: &str, checks: &dyn
         ),
         // `cluster::authorization` handles it.
         "allow.everyone.if.no.acl.found" if scope == Scope::Broker => {}
+        "principal.builder.class" if value == crate::oauth::STRIMZI_PRINCIPAL_BUILDER => field.omit(),
         "principal.builder.class" if !value.ends_with(".DefaultKafkaPrincipalBuilder") => field.needs_edit(
             "Ottla loads no Java classes, so clients can get other principals: check the names in the ACLs and in \
              superUsers",

@@ -23,9 +23,8 @@ const SERVICES: Hint = Dropped("spec.services sets labels and annotations of all
 const METADATA: Hint = Dropped("spec.inheritedMetadata sets labels and annotations of all objects");
 const LIMITS: Hint = Dropped("a listener has no limit of its own: spec.config has the limits of each broker");
 const PLACEMENT: Hint = NeedsEdit("Strimzi has moved this field to template.pod: move it, and import again");
-const PRINCIPAL: Hint = NeedsEdit(
-    "the principal is always the value of userNameClaim: check that every token has it, and the names in the ACLs",
-);
+const PRINCIPAL: Hint =
+    NeedsEdit("the principal is the value of userNameClaim, without a prefix: change the names in the ACLs");
 const FILTER: Hint =
     NeedsEdit("a link runs no Java classes: write the filter as include and exclude patterns");
 
@@ -114,8 +113,6 @@ const FIELDS: &[(&str, Hint)] = &[
         "externalIPs",
         NeedsEdit("Ottla's Services have no external IPs: use a load balancer, or a Service of your own"),
     ),
-    ("fallbackUserNameClaim", PRINCIPAL),
-    ("fallbackUserNamePrefix", PRINCIPAL),
     ("userNamePrefix", PRINCIPAL),
     ("kafka.affinity", PLACEMENT),
     ("kafka.tolerations", PLACEMENT),

@@ -16,6 +16,7 @@ mod kerberos;
 mod listeners;
 mod metadata;
 mod mirror;
+mod oauth;
 mod pod;
 mod pools;
 mod selector;

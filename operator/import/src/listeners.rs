@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::field::{Field, merged, object};
 use crate::selector::Context;
-use crate::{metadata, service_accounts};
+use crate::{metadata, oauth, service_accounts};
 
 /// The templates of the bootstrap object and of each broker's object.
 const SERVICE_TEMPLATES: [&str; 2] = ["externalBootstrapService", "perPodService"];
@@ -131,56 +131,8 @@ fn authentication(field: &Field<'_>) -> Option<Value> {
     match field.get("type").text()? {
         kind @ ("tls" | "scram-sha-512") => Some(json!({"type": kind})),
         "custom" | "oauth" if service_accounts::is_used(field) => service_accounts::listener(field),
+        "custom" | "oauth" if oauth::is_used(field) => oauth::listener(field),
         "custom" => crate::kerberos::listener(field),
-        "oauth" if field.get("jwksEndpointUri").exists() && !field.get("customClaimCheck").exists() => {
-            let check = field.get("checkAudience");
-            // A value that is not a boolean must not turn the check off.
-            let checks_audience = check.flag().unwrap_or(check.exists());
-            if !checks_audience {
-                field.get("type").changed(
-                    "as under Strimzi, the listener accepts the issuer's tokens for other services: if the tokens \
-                     have an aud claim, set audience instead of allowUnverifiedAudience",
-                );
-            }
-
-            let trusted = field.get("tlsTrustedCertificates").items();
-            for other in trusted.iter().skip(1) {
-                other.needs_edit(
-                    "a listener reads its CA certificates from one key of one Secret: add this one to it",
-                );
-            }
-
-            if let Some(first) = trusted.first() {
-                first
-                    .get("pattern")
-                    .dropped("a listener reads one key of the Secret, by default ca.crt: check ca.key");
-            }
-
-            if field.get("enableOauthBearer").flag() == Some(false) {
-                field
-                    .get("enableOauthBearer")
-                    .needs_edit("an oauth listener accepts only OAUTHBEARER: use the type plain");
-            }
-
-            if field.get("userNameClaim").peek().as_str().is_some_and(|claim| claim.starts_with('[')) {
-                field
-                    .get("userNameClaim")
-                    .needs_edit("Ottla reads no nested claim: name a claim at the top level");
-            }
-
-            let ca = trusted.first().map(|it| {
-                object([("secretName", it.get("secretName").take()), ("key", it.get("certificate").take())])
-            });
-            Some(object([
-                ("type", "oauth".into()),
-                ("jwksUrl", field.get("jwksEndpointUri").take()),
-                ("issuer", field.get("validIssuerUri").take()),
-                ("audience", checks_audience.then(|| field.get("clientId").take()).into()),
-                ("allowUnverifiedAudience", (!checks_audience).then_some(true).into()),
-                ("userNameClaim", field.get("userNameClaim").take()),
-                ("ca", ca.into()),
-            ]))
-        }
         _ => None,
     }
 }

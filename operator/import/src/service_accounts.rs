@@ -1,25 +1,13 @@
 //! Logins with ServiceAccounts, which Strimzi has as OAuth with the API server's keys: in the type `oauth`, or in the
 //! JAAS options of the type `custom`. A listener whose checks Ottla cannot repeat is not converted.
 
-use security::jaas::JaasEntry;
 use serde_json::Value;
 
 use crate::field::{Field, object};
-
-const MECHANISMS: &str = "sasl.enabled.mechanisms";
-const JAAS: &str = "oauthbearer.sasl.jaas.config";
-const HANDLER: &str = "oauthbearer.sasl.server.callback.handler.class";
-const STRIMZI_HANDLER: &str = "io.strimzi.kafka.oauth.server.JaasServerOauthValidatorCallbackHandler";
-
-/// The settings that decide who logs in, by their names in the type `oauth` and as JAAS options.
-type Setting = (&'static str, &'static str);
-const KEYS_URL: Setting = ("jwksEndpointUri", "oauth.jwks.endpoint.uri");
-const ISSUER: Setting = ("validIssuerUri", "oauth.valid.issuer.uri");
-const NAME_CLAIM: Setting = ("userNameClaim", "oauth.username.claim");
-const NAME_PREFIX: Setting = ("userNamePrefix", "oauth.username.prefix");
-const CLAIM_CHECK: Setting = ("customClaimCheck", "oauth.custom.claim.check");
-const CHECKS_AUDIENCE: Setting = ("checkAudience", "oauth.check.audience");
-const CLIENT_ID: Setting = ("clientId", "oauth.client.id");
+use crate::oauth::{
+    CHECKS_AUDIENCE, CLAIM_CHECK, CLIENT_ID, ISSUER, KEYS_URL, NAME_CLAIM, NAME_PREFIX, has_own_checks,
+    mark_listener_config, setting,
+};
 
 /// The fields with which Strimzi reaches the API server and accepts its tokens.
 const NEEDLESS_FIELDS: [&str; 4] =
@@ -59,26 +47,6 @@ pub(crate) fn listener(field: &Field<'_>) -> Option<Value> {
     ]))
 }
 
-fn setting(field: &Field<'_>, (name, option): Setting) -> Option<String> {
-    let authentication = field.peek();
-    if authentication["type"] == "oauth" {
-        return authentication.get(name).and_then(crate::config::text);
-    }
-
-    let entry = JaasEntry::parse(authentication["listenerConfig"][JAAS].as_str()?).ok()?;
-    entry.option(option).map(str::to_owned)
-}
-
-fn has_own_checks(field: &Field<'_>) -> bool {
-    let mut keys = field.peek()["listenerConfig"].as_object().into_iter().flatten();
-    keys.any(|(key, value)| match key.as_str() {
-        HANDLER => value != STRIMZI_HANDLER,
-        MECHANISMS => value != "OAUTHBEARER",
-        "ssl.client.auth" => value != "none",
-        _ => key.ends_with(".class"),
-    })
-}
-
 /// The audience of a JsonPath filter that checks nothing else.
 fn only_audience(check: &str) -> Option<&str> {
     let audience = check.trim().strip_prefix("@.aud anyof ['")?.strip_suffix("']")?;
@@ -92,9 +60,5 @@ fn mark_converted(field: &Field<'_>) {
     for name in NEEDLESS_FIELDS {
         field.get(name).omit();
     }
-
-    field.get("sasl").mark();
-    for key in [MECHANISMS, JAAS, HANDLER] {
-        field.get("listenerConfig").get(key).mark();
-    }
+    mark_listener_config(field);
 }

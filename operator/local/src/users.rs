@@ -8,7 +8,7 @@ mod store;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use accounts::Catalog;
+use accounts::{Catalog, Principal};
 use api::{KafkaUserStatus, UserAuthenticationType, UserPart};
 use client::Client;
 use env::Env;
@@ -69,7 +69,7 @@ pub(crate) async fn reconcile(
     let client = context.client;
     let now = Timestamp::from_millisecond(client.env().wall_clock().0).unwrap_or_default();
     let is_kept = |id: &String, record: &Record| {
-        desired.get(id).is_some_and(|user| record.status.username == Some(user.resource.principal_name()))
+        desired.get(id).is_some_and(|user| owned_principal(&record.status) == user.resource.principal())
     };
     let mut obsolete = store.records.clone();
     obsolete.retain(|id, record| !is_kept(id, record));
@@ -86,9 +86,9 @@ pub(crate) async fn reconcile(
     let mut plans = Vec::new();
     let mut errors = Vec::new();
     for (id, user) in desired {
-        let name = user.resource.principal_name();
-        let mut account = catalog.account(client, &name).await?;
-        let former = obsolete.values().filter(|record| record.status.username.as_ref() == Some(&name));
+        let principal = user.resource.principal();
+        let mut account = catalog.account(client, &principal).await?;
+        let former = obsolete.values().filter(|record| owned_principal(&record.status) == principal);
         for part in former.flat_map(|record| &record.status.managed) {
             match part {
                 UserPart::Credentials => account.credentials.clear(),
@@ -102,7 +102,7 @@ pub(crate) async fn reconcile(
             record.map(|record| store::read_secret(&store.directory(id), record)).transpose()?.flatten();
         let is_restored = context.is_restored && record.is_none();
         if is_restored && !account.credentials.is_empty() && user.password_secret.is_none() {
-            note(format!("user {id}: the backup has no passwords, so User:{name} gets new credentials"));
+            note(format!("user {id}: the backup has no passwords, so {principal} gets new credentials"));
         }
 
         let status = record
@@ -133,19 +133,19 @@ pub(crate) async fn reconcile(
     }
 
     for (id, Record { mut status, .. }) in obsolete {
-        let name = status.username.clone().unwrap_or_default();
+        let principal = owned_principal(&status);
         let client = &client.on_behalf_of(&removed_attribution(&id, context.namespace));
-        let remaining = accounts::delete(client, &name, &status.managed).await?;
+        let remaining = accounts::delete(client, &principal, &status.managed).await?;
         status.certificates.iter_mut().for_each(|certificate| certificate.revoking = true);
         store.revoke(&mut status, now)?;
         store.remove(&id)?;
         let kept =
             if remaining.is_empty() { "" } else { "; its ACLs are kept, because authorization is off" };
-        note(format!("user {id}: deleted User:{name}, which is not in the file{kept}"));
+        note(format!("user {id}: deleted {principal}, which is not in the file{kept}"));
     }
     let mut ready = Vec::new();
     for (id, user, plan) in plans {
-        let name = user.resource.principal_name();
+        let principal = user.resource.principal();
         let is_new = !store.records.contains_key(id);
         store.record(id, &plan.claim, None)?;
         if let Some(secret) = &plan.secret {
@@ -155,7 +155,7 @@ pub(crate) async fn reconcile(
         let attribution =
             plan::objects::attribution::declared("KafkaUser", &user.resource.namespace, &user.resource.name);
         let client = &client.on_behalf_of(&attribution);
-        accounts::apply(client, &name, &plan.changes, plan.secret.as_ref().and_then(Secret::password))
+        accounts::apply(client, &principal, &plan.changes, plan.secret.as_ref().and_then(Secret::password))
             .await?;
         // Files have no version, so the password is set on every start.
         let mut status = plan.record(None);
@@ -167,13 +167,17 @@ pub(crate) async fn reconcile(
             plan.secret.filter(|secret| secret.data.contains_key(plan::objects::secret::CLIENT_PROPERTIES));
         ready.push(ReadyUser {
             name: user.resource.name.clone(),
-            principal: format!("User:{name}"),
+            principal: principal.to_string(),
             token_file: user.resource.spec.service_account_name().map(|_| token_file(context.data_dir, id)),
             client_properties: properties
                 .map(|_| store.directory(id).join(plan::objects::secret::CLIENT_PROPERTIES)),
         });
     }
     Ok(ready)
+}
+
+fn owned_principal(status: &KafkaUserStatus) -> Principal {
+    plan::kinds::users::typed_principal(status.username.as_deref().unwrap_or_default(), status.principal_type)
 }
 
 /// Names a user that is no longer in the file. Its `id` has a namespace only if that is not the cluster's.
@@ -228,11 +232,7 @@ impl User {
             spec.quotas.as_ref().map(|_| UserPart::Quotas),
         ];
 
-        KafkaUserStatus {
-            username: Some(self.resource.principal_name()),
-            managed: parts.into_iter().flatten().collect(),
-            ..Default::default()
-        }
+        KafkaUserStatus { managed: parts.into_iter().flatten().collect(), ..self.resource.claim() }
     }
 
     /// A verdict as an error of the manifest, at the field that its message starts with.

@@ -11,10 +11,11 @@ use crate::{NodeAudit, NodeRemote, NodeSecurity};
 ///
 /// A field that an older reader may ignore is added without a new version. A change that it must not ignore needs one.
 /// Version 2 added [`NodeSpec::security`], version 3 listeners that refuse TLS 1.2 or accept any audience, version 4
-/// Kerberos and delegation tokens, version 5 [`NodeSpec::remote`], version 6 the backup and [`NodeSpec::restore`], and
+/// Kerberos and delegation tokens, version 5 [`NodeSpec::remote`], version 6 the backup and [`NodeSpec::restore`],
 /// version 7 the bucket's proxy and KMS key, a restore that is exact or conditional, ends at a time or names a pin,
-/// [`NodeSpec::fsync`], [`NodeSpec::audit`] and listeners for ServiceAccounts.
-pub const NODE_SPEC_VERSION: u32 = 7;
+/// [`NodeSpec::fsync`], [`NodeSpec::audit`] and listeners for ServiceAccounts, and version 8 the groups and the further
+/// checks of OAuth tokens.
+pub const NODE_SPEC_VERSION: u32 = 8;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
 pub const CONTROLLER_LISTENER: &str = "controller";
@@ -185,8 +186,8 @@ mod tests {
     fn a_newer_writer_may_add_fields_but_not_change_the_rest() {
         let more = JSON.replacen('{', r#"{"later":{"a":[1]},"#, 1);
         assert_eq!(NodeSpec::from_json(&more).unwrap(), NodeSpec::from_json(JSON).unwrap());
-        let newer = r#"{"version":8,"everything":"else"}"#;
-        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 8 })));
+        let newer = r#"{"version":9,"everything":"else"}"#;
+        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 9 })));
         for bad in ["", "{}", r#"{"version":1}"#, &JSON.replace("[\"broker\"]", "[\"witness\"]")] {
             assert!(matches!(NodeSpec::from_json(bad), Err(NodeSpecError::Malformed(_))), "{bad}");
         }

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{KafkaCluster, Listener, ListenerAuthenticationType};
+use api::{KafkaCluster, Listener, ListenerAuthenticationType, RequiredClaim};
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::server_properties::escaped;
 use crate::{CertificateFiles, Kerberos, ServiceAccounts, TokenKey};
@@ -61,6 +62,43 @@ pub struct OAuth {
     user_name_claim: String,
     /// Whether [`ListenerFile::JwksCas`] verifies the JWKS endpoint.
     has_ca: bool,
+    #[serde(default, skip_serializing_if = "ClaimRules::is_empty")]
+    claims: ClaimRules,
+}
+
+/// What a listener reads from a token beyond Kafka's validator.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+struct ClaimRules {
+    token_type: Option<String>,
+    required: Option<Vec<RequiredClaim>>,
+    fallback_claim: Option<String>,
+    fallback_prefix: Option<String>,
+    groups_claim: Option<Vec<String>>,
+}
+
+impl ClaimRules {
+    fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// The listener's keys, without their prefix.
+    fn entries(&self) -> impl Iterator<Item = (&'static str, String)> {
+        let entries = [
+            ("ottla.sasl.oauthbearer.token.type", self.token_type.clone()),
+            (
+                "ottla.sasl.oauthbearer.required.claims",
+                self.required.as_ref().map(|it| json!(it).to_string()),
+            ),
+            ("ottla.sasl.oauthbearer.sub.fallback.claim.name", self.fallback_claim.clone()),
+            ("ottla.sasl.oauthbearer.sub.fallback.prefix", self.fallback_prefix.clone()),
+            (
+                "ottla.sasl.oauthbearer.groups.claim",
+                self.groups_claim.as_ref().map(|it| json!(it).to_string()),
+            ),
+        ];
+        entries.into_iter().filter_map(|(key, value)| Some((key, value?)))
+    }
 }
 
 /// The authorizer's settings.
@@ -163,6 +201,14 @@ impl NodeSecurity {
 
     /// The oldest version of the node spec that has these settings.
     pub(crate) fn version(&self) -> u32 {
+        if self
+            .listeners
+            .values()
+            .filter_map(|listener| listener.oauth.as_ref())
+            .any(|it| !it.claims.is_empty())
+        {
+            return 8;
+        }
         if self.listeners.values().any(|listener| listener.service_accounts.is_some()) {
             return 7;
         }
@@ -235,6 +281,13 @@ impl ListenerSecurity {
                 .then(|| it.audience.clone().unwrap_or_default()),
             user_name_claim: it.user_name_claim.clone().unwrap_or_else(|| "sub".to_owned()),
             has_ca: it.ca.is_some(),
+            claims: ClaimRules {
+                token_type: it.token_type.clone(),
+                required: it.required_claims.clone(),
+                fallback_claim: it.fallback_user_name_claim.clone(),
+                fallback_prefix: it.fallback_user_name_prefix.clone(),
+                groups_claim: it.groups_claim.clone(),
+            },
         });
         Self {
             tls: listener.tls,
@@ -298,6 +351,7 @@ impl ListenerSecurity {
             }
         }
 
+        entries.extend(self.oauth.iter().flat_map(|oauth| oauth.claims.entries()));
         if let Some(service_accounts) = &self.service_accounts {
             entries.extend(service_accounts.entries(name, paths));
         }

@@ -15,6 +15,8 @@ use crate::{Client, ClientError};
 pub struct DescribedSession {
     /// Such as `User:alice`.
     pub principal: String,
+    /// The names of the groups in its token, whose ACLs `Group:<name>` apply too.
+    pub groups: Vec<String>,
     /// The address that the broker matches with the hosts of ACLs.
     pub host: String,
     /// The listener's name.
@@ -49,6 +51,7 @@ impl<E: Env> Client<E> {
 
         Ok(DescribedSession {
             principal: response.principal,
+            groups: response.groups,
             host: response.host,
             listener: response.listener,
             security_protocol: response.security_protocol,

@@ -57,6 +57,15 @@ impl TicketSource for Ticket {
     }
 }
 
+/// Signs logins to Amazon MSK with an AWS identity. It is called for every login, so it should cache temporary keys.
+pub trait AwsSigner: Debug + Send + Sync {
+    /// Whether a login is a token of `OAUTHBEARER`, and not a message of `AWS_MSK_IAM`.
+    fn is_bearer(&self) -> bool;
+
+    /// A login for the broker on `host`, or why there is none.
+    fn sign<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Result<Secret, String>>;
+}
+
 /// A SASL mechanism with the client's credentials.
 #[derive(Clone, Debug)]
 pub enum Sasl {
@@ -94,19 +103,26 @@ pub enum Sasl {
         /// SASL extensions (KIP-342).
         extensions: BTreeMap<String, String>,
     },
+    /// `AWS_MSK_IAM`, or `OAUTHBEARER` with a token that AWS's keys sign.
+    AwsIam(Arc<dyn AwsSigner>),
 }
 
 impl Sasl {
-    /// The mechanism.
-    pub fn mechanism(&self) -> Mechanism {
+    /// The mechanism's name in a handshake.
+    pub fn mechanism_name(&self) -> &'static str {
         match self {
-            Self::Plain { .. } => Mechanism::Plain,
-            Self::Scram { mechanism, .. } | Self::DelegationToken { mechanism, .. } => {
-                Mechanism::Scram(*mechanism)
-            }
-            Self::Gssapi(_) => Mechanism::Gssapi,
-            Self::OAuthBearer { .. } => Mechanism::OAuthBearer,
+            Self::Plain { .. } => Mechanism::Plain.name(),
+            Self::Scram { mechanism, .. } | Self::DelegationToken { mechanism, .. } => mechanism.name(),
+            Self::Gssapi(_) => Mechanism::Gssapi.name(),
+            Self::OAuthBearer { .. } => Mechanism::OAuthBearer.name(),
+            Self::AwsIam(signer) if signer.is_bearer() => Mechanism::OAuthBearer.name(),
+            Self::AwsIam(_) => security::aws::MECHANISM,
         }
+    }
+
+    /// The mechanism; `None` for `AWS_MSK_IAM`, which only clients support.
+    pub fn mechanism(&self) -> Option<Mechanism> {
+        self.mechanism_name().parse().ok()
     }
 
     async fn start(&self, env: &impl Env, address: &str) -> Result<(ClientExchange, Vec<u8>), ClientError> {
@@ -124,6 +140,17 @@ impl Sasl {
                     .await
                     .map_err(|reason| failure(address, reason, /* is_retriable */ false))?;
                 ClientExchange::bearer(&token, extensions)
+            }
+            Self::AwsIam(signer) => {
+                let login = signer
+                    .sign(host_of(address))
+                    .await
+                    .map_err(|reason| failure(address, reason, /* is_retriable */ false))?;
+                if signer.is_bearer() {
+                    ClientExchange::bearer(&login, &BTreeMap::new())
+                } else {
+                    ClientExchange::aws_iam(&login)
+                }
             }
             Self::Gssapi(tickets) => {
                 let ticket = tickets.ticket(host_of(address)).await.map_err(|error| {
@@ -197,7 +224,7 @@ async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Durati
     let version =
         handle.versions.highest_common::<SaslAuthenticateRequest>(i16::MAX).map_err(|_| no_sasl())?;
     let (mut exchange, mut token) = sasl.start(&handle.env, address).await?;
-    let mechanism = sasl.mechanism();
+    let mechanism = sasl.mechanism_name();
     let handshake = request_without_slot(
         handle,
         &SaslHandshakeRequest { mechanism: mechanism.to_string() },

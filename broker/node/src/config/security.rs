@@ -10,9 +10,9 @@ use security::acl::AuthorizerConfig;
 use security::certificate::Serial;
 use security::delegation::TokenKey;
 use security::mapping::MappingRules;
-use security::oauth::KeySet;
+use security::oauth::{KeyFetches, KeySet};
 use security::sasl::{Mechanism, ServerConfig};
-use tokio::sync::{Notify, watch};
+use tokio::sync::watch;
 
 /// The security settings of a node. The default authenticates and authorizes nothing.
 #[derive(Clone, Debug)]
@@ -87,8 +87,8 @@ pub struct ListenerSecurity {
     pub session_lifetimes: BTreeMap<Mechanism, Duration>,
     /// The keys of the JWKS endpoint.
     pub signing_keys: watch::Sender<KeySet>,
-    /// Notified when a token names a key that is not among them.
-    pub unknown_signing_key: Notify,
+    /// The fetches that tokens with other keys have asked for.
+    pub key_fetches: watch::Sender<KeyFetches>,
     /// The trust store of a listener that asks for client certificates, once it is loaded.
     pub client_trust: OnceLock<Box<dyn ClientTrust>>,
 }
@@ -103,6 +103,12 @@ pub trait ClientTrust: std::fmt::Debug + Send + Sync {
 }
 
 impl ListenerSecurity {
+    /// Asks for the signing keys to be fetched again, and returns the number of this request in [`KeyFetches`].
+    pub(crate) fn request_signing_keys(&self) -> u64 {
+        self.key_fetches.send_modify(|fetches| fetches.requested += 1);
+        self.key_fetches.borrow().requested
+    }
+
     /// The principal of a verified certificate with this subject.
     pub(crate) fn principal_of(&self, subject: &str) -> Result<Principal, String> {
         if self.is_internal {

@@ -84,6 +84,7 @@ pub(crate) async fn describe_session<E: Env>(
 
     DescribeSessionResponse {
         principal: call.requester.principal().to_string(),
+        groups: call.requester.groups().names(),
         host: call.requester.address().to_string(),
         listener: call.peer.listener.name.clone(),
         security_protocol: call.peer.listener.security_protocol.name().to_owned(),

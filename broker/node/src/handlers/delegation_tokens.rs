@@ -60,6 +60,11 @@ async fn try_create<E: Env>(
     request: &CreateDelegationTokenRequest,
 ) -> Result<CreateDelegationTokenResponse, ErrorCode> {
     check_login(call)?;
+    // A token's session has no groups, so it would outlive a membership and escape the denials of a group.
+    if !call.requester.groups().is_empty() {
+        return Err(ErrorCode::DelegationTokenRequestNotAllowed);
+    }
+
     let env = &call.node().env;
     let requester = call.requester.principal();
     let owner = controller::token_owner(request, requester);

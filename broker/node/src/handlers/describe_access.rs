@@ -11,9 +11,9 @@ use security::acl::ResourceType;
 use security::audit::{Action, Event, EventClass, Status};
 use security::certificate::CertificateIdentity;
 use security::delegation::TokenLookup;
-use security::oauth::TokenError;
+use security::oauth::{TokenError, ValidToken};
 use security::sasl::{Mechanism, ServerContext};
-use security::{Principal, Requester};
+use security::{Groups, Principal, Requester};
 use wire::{DescribeAccessRequest, DescribeAccessResponse};
 
 use super::Call;
@@ -25,8 +25,38 @@ const CERTIFICATES_MAX: usize = 10;
 /// The size of a token or a certificate chain.
 const CREDENTIAL_BYTES_MAX: usize = 64 << 10;
 
-/// A principal and when its credential expires, or why each listener refuses it.
-type Identified = Result<(Principal, Option<TimestampMs>), Vec<String>>;
+/// The first version that has groups.
+const GROUPS_VERSION: i16 = 1;
+
+type Identified = Result<Identity, Refusal>;
+
+/// Whom a credential identifies.
+struct Identity {
+    principal: Principal,
+    groups: Groups,
+    expires_at: Option<TimestampMs>,
+}
+
+/// Why no listener accepts a credential.
+struct Refusal {
+    /// One for each listener that takes this kind.
+    reasons: Vec<String>,
+    /// Whether a listener now fetches its signing keys, after which it may accept the token. The client waits for that,
+    /// because a wait here would delay all who share its connection.
+    has_unknown_key: bool,
+}
+
+impl From<Principal> for Identity {
+    fn from(principal: Principal) -> Self {
+        Self { principal, groups: Groups::default(), expires_at: None }
+    }
+}
+
+impl From<Vec<String>> for Refusal {
+    fn from(reasons: Vec<String>) -> Self {
+        Self { reasons, has_unknown_key: false }
+    }
+}
 
 pub(crate) fn handle<E: Env>(
     call: Call<E>,
@@ -57,7 +87,7 @@ fn describe<E: Env>(call: &Call<E>, request: &DescribeAccessRequest) -> Describe
     };
     let Some(identified) = identify(call, request) else {
         let message = format!(
-            "send exactly one of a principal as TYPE:NAME, a user with a password, a token, or up to \
+            "send exactly one of a principal as TYPE:NAME with its groups, a user with a password, a token, or up to \
              {CERTIFICATES_MAX} certificates; the last two may have {CREDENTIAL_BYTES_MAX} bytes"
         );
         return failure(ErrorCode::InvalidRequest, &message);
@@ -68,15 +98,15 @@ fn describe<E: Env>(call: &Call<E>, request: &DescribeAccessRequest) -> Describe
     }
 
     let node = call.node();
-    let (principal, expires_at) = match identified {
+    let Identity { principal, groups, expires_at } = match identified {
         Ok(identified) => identified,
-        Err(reasons) if reasons.is_empty() => {
+        Err(Refusal { reasons, .. }) if reasons.is_empty() => {
             return failure(
                 ErrorCode::UnsupportedSaslMechanism,
                 "no listener of the cluster takes this kind of credential",
             );
         }
-        Err(reasons) => {
+        Err(Refusal { reasons, has_unknown_key }) => {
             let checked_for = call.requester.principal().as_str();
             let reason = reasons.join("; ");
             tracing::info!(peer = %call.peer.address, checked_for, reason, "authentication failed");
@@ -85,11 +115,20 @@ fn describe<E: Env>(call: &Call<E>, request: &DescribeAccessRequest) -> Describe
                 "no listener of the cluster accepts the credentials; the log of broker {} has the reason",
                 node.config.node_id
             );
-            return failure(ErrorCode::SaslAuthenticationFailed, &message);
+            return DescribeAccessResponse {
+                has_unknown_key,
+                ..failure(ErrorCode::SaslAuthenticationFailed, &message)
+            };
         }
     };
 
-    let requester = Arc::new(Requester::new(principal, call.requester.address()));
+    // The client would go on to ask about the principal alone, without the denials of its groups.
+    if !groups.is_empty() && call.version() < GROUPS_VERSION {
+        let message = "the token has groups, which this schema registry cannot check; upgrade it to Ottla 0.5.0 or later";
+        return failure(ErrorCode::InvalidRequest, message);
+    }
+
+    let requester = Arc::new(Requester::new(principal, call.requester.address()).with_groups(groups));
     let access = call.access_of(&requester);
     let all: i32 = ResourceType::Topic.operations().iter().map(|operation| 1 << operation.code()).sum();
     let operations = request.topics.iter().map(|topic| {
@@ -100,6 +139,7 @@ fn describe<E: Env>(call: &Call<E>, request: &DescribeAccessRequest) -> Describe
 
     DescribeAccessResponse {
         principal: requester.principal().to_string(),
+        groups: requester.groups().names(),
         lifetime_ms: expires_at.map_or(-1, |time| time.0.saturating_sub(node.env.wall_clock().0).max(0)),
         topic_operations: operations.collect(),
         ..Default::default()
@@ -109,12 +149,14 @@ fn describe<E: Env>(call: &Call<E>, request: &DescribeAccessRequest) -> Describe
 /// The event's actor is the client that asks, and its user the one whose credentials were checked.
 fn record_login<E: Env>(call: &Call<E>, request: &DescribeAccessRequest, identified: &Identified) {
     let user = match identified {
-        Ok((principal, _)) => Some(principal.to_string()),
+        Ok(identity) => Some(identity.principal.to_string()),
         Err(_) => request.user.as_ref().map(|claimed| Principal::user(claimed).to_string()),
     };
     let status = match identified {
         Ok(_) => Status::Success,
-        Err(reasons) if reasons.is_empty() => Status::failure(ErrorCode::UnsupportedSaslMechanism),
+        Err(Refusal { reasons, .. }) if reasons.is_empty() => {
+            Status::failure(ErrorCode::UnsupportedSaslMechanism)
+        }
         Err(_) => Status::failure(ErrorCode::SaslAuthenticationFailed),
     };
 
@@ -122,16 +164,20 @@ fn record_login<E: Env>(call: &Call<E>, request: &DescribeAccessRequest, identif
         user,
         mechanism: call.head.api_key.name().to_owned(),
         listener: call.peer.listener.name.clone(),
-        reason: identified.as_ref().err().map(|reasons| reasons.join("; ")),
+        reason: identified.as_ref().err().map(|refusal| refusal.reasons.join("; ")),
     };
     call.node().audit.record_merged(Event { class: EventClass::Logins, actor: call.actor(), action, status });
 }
 
 /// `None` if the request is invalid.
 fn identify<E: Env>(call: &Call<E>, request: &DescribeAccessRequest) -> Option<Identified> {
-    let DescribeAccessRequest { principal, user, password, token, certificates, .. } = request;
+    let DescribeAccessRequest { principal, groups, user, password, token, certificates, .. } = request;
     match (principal, user, password, token, certificates.len()) {
-        (Some(principal), None, None, None, 0) => Some(Ok((Principal::parse(principal)?, None))),
+        (Some(principal), None, None, None, 0) => {
+            let groups = Groups::from_names(groups.iter().map(String::as_str)).ok()?;
+            Some(Ok(Identity { groups, ..Principal::parse(principal)?.into() }))
+        }
+        _ if !groups.is_empty() => None,
         (None, Some(user), Some(password), None, 0) => Some(by_password(call, user, password)),
         (None, None, None, Some(token), 0) => {
             (token.len() <= CREDENTIAL_BYTES_MAX).then(|| by_token(call, token))
@@ -175,14 +221,14 @@ fn by_password<E: Env>(call: &Call<E>, user: &str, password: &str) -> Identified
                 continue;
             }
             match context.verify_password(mechanism, user, password) {
-                Ok(login) => return Ok((Principal::user(&login.user), None)),
+                Ok(login) => return Ok(Principal::user(&login.user).into()),
                 Err(failure) => reasons.push(format!("{name}: {}", failure.reason)),
             }
             // SCRAM has the same users on every listener, and each check takes milliseconds.
             tried.extend((mechanism != Mechanism::Plain).then_some(mechanism));
         }
     }
-    Err(reasons)
+    Err(reasons.into())
 }
 
 fn by_token<E: Env>(call: &Call<E>, token: &str) -> Identified {
@@ -192,7 +238,13 @@ fn by_token<E: Env>(call: &Call<E>, token: &str) -> Identified {
         let is_enabled = security.sasl.mechanisms.contains(&Mechanism::OAuthBearer);
         let Some(validator) = security.sasl.oauth.as_ref().filter(|_| is_enabled) else { continue };
         match validator.validate(token, &security.signing_keys.borrow(), call.node().env.wall_clock()) {
-            Ok(token) => return Ok((Principal::user(&token.subject), Some(token.expires_at))),
+            Ok(ValidToken { subject, groups, expires_at }) => {
+                return Ok(Identity {
+                    principal: Principal::user(&subject),
+                    groups,
+                    expires_at: Some(expires_at),
+                });
+            }
             Err(error) => {
                 without_key.extend(matches!(error, TokenError::UnknownKey(_)).then_some(security));
                 reasons.push(format!("{name}: {error}"));
@@ -200,8 +252,10 @@ fn by_token<E: Env>(call: &Call<E>, token: &str) -> Identified {
         }
     }
 
-    without_key.iter().for_each(|security| security.unknown_signing_key.notify_one());
-    Err(reasons)
+    for security in &without_key {
+        security.request_signing_keys();
+    }
+    Err(Refusal { reasons, has_unknown_key: !without_key.is_empty() })
 }
 
 /// The first listener that trusts the certificate decides.
@@ -225,9 +279,9 @@ fn by_certificate<E: Env>(call: &Call<E>, chain: &[&[u8]]) -> Identified {
         };
         return principal
             .and_then(|principal| {
-                call.credentials().check_certificate_of(&principal).map(|()| (principal, None))
+                call.credentials().check_certificate_of(&principal).map(|()| principal.into())
             })
-            .map_err(|reason| vec![format!("{name}: {reason}")]);
+            .map_err(|reason| vec![format!("{name}: {reason}")].into());
     }
-    Err(reasons)
+    Err(reasons.into())
 }

@@ -107,6 +107,7 @@ async fn fetch<E: Env>(
                 Vec::new()
             },
             acl_version: access.as_ref().map(|access| access.control.version()),
+            groups: access.as_ref().map(|access| access.requester.groups().clone()).unwrap_or_default(),
             deposed_count: replicas.deposed_count.load(Ordering::Acquire),
         },
     };

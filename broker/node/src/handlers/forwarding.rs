@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use env::Env;
 use model::ErrorCode;
-use security::{Principal, Requester};
+use security::{Groups, Principal, Requester};
 use wire::frame::{self, SIZE_PREFIX_BYTES};
 use wire::{
     Chunk, DecodeError, Decoder, EncodeError, Encoder, EnvelopeRequest, EnvelopeResponse, Limits, Request,
@@ -18,7 +18,12 @@ use crate::raft::{ConnectionKind, RecordError};
 
 /// The version of Kafka's `DefaultPrincipalData`.
 const PRINCIPAL_VERSION: i16 = 0;
-/// Ottla's tagged field in it for the id of a delegation token. Only the audit log reads it, and Apache Kafka skips it.
+/// Ottla's version for a client with groups, which has their names after the flag of version 0.
+///
+/// Apache Kafka and earlier releases would skip a tagged field, and with it the denials of the groups. They refuse an
+/// unknown version.
+const PRINCIPAL_WITH_GROUPS_VERSION: i16 = 20_000;
+/// Ottla's tagged field in both for the id of a delegation token. Only the audit log reads it, and Apache Kafka skips it.
 const TOKEN_ID_TAG: u32 = 20_000;
 
 impl<E: Env> Call<E> {
@@ -62,6 +67,10 @@ impl<E: Env> Call<E> {
 
             self.trail.note_forwarded();
             let response = connection.request(&envelope, self.node().config.request_timeout).await?;
+            let is_unreadable = response.error_code == ErrorCode::PrincipalDeserializationFailure.code();
+            if is_unreadable && !self.requester.groups().is_empty() {
+                return Err(RecordError::GroupsUnsupported);
+            }
             unwrap::<R>(response, version).inspect(|_| self.trail.note_controller_response())
         };
         self.controller().with_controller(ConnectionKind::Controller, grace, exchange).await
@@ -70,10 +79,18 @@ impl<E: Env> Call<E> {
 
 fn envelope(request_data: Bytes, requester: &Requester) -> Result<EnvelopeRequest, EncodeError> {
     let mut principal = Encoder::new();
-    principal.i16(PRINCIPAL_VERSION);
+    let groups = requester.groups().principals();
+    principal.i16(if groups.is_empty() { PRINCIPAL_VERSION } else { PRINCIPAL_WITH_GROUPS_VERSION });
     principal.string(requester.principal().principal_type(), /* flexible */ true)?;
     principal.string(requester.principal().name(), /* flexible */ true)?;
     principal.bool(requester.has_token_login());
+
+    if !groups.is_empty() {
+        principal.array_len(groups.len(), /* flexible */ true)?;
+        for group in groups {
+            principal.string(group.name(), /* flexible */ true)?;
+        }
+    }
 
     match requester.token_id() {
         None => principal.no_tagged_fields(),
@@ -107,33 +124,42 @@ fn unwrap<R: Request>(response: EnvelopeResponse, version: i16) -> Result<R::Res
 /// The client that an Envelope was sent for.
 pub(crate) fn requester_of(envelope: &EnvelopeRequest) -> Result<Requester, ErrorCode> {
     let principal = envelope.request_principal.clone().and_then(|bytes| decode_principal(bytes).ok()?);
-    let PrincipalData { principal, has_token_login, token_id } =
+    let PrincipalData { principal, groups, has_token_login, token_id } =
         principal.ok_or(ErrorCode::PrincipalDeserializationFailure)?;
     let octets = &envelope.client_host_address[..];
     let address = <[u8; 4]>::try_from(octets)
         .map(IpAddr::from)
         .or_else(|_| <[u8; 16]>::try_from(octets).map(IpAddr::from));
     let requester = Requester::new(principal, address.map_err(|_| ErrorCode::InvalidRequest)?);
-    Ok(requester.with_token_login(has_token_login).with_token_id(token_id))
+    Ok(requester.with_groups(groups).with_token_login(has_token_login).with_token_id(token_id))
 }
 
 /// Kafka's `DefaultPrincipalData`.
 struct PrincipalData {
     principal: Principal,
+    groups: Groups,
     has_token_login: bool,
     token_id: Option<String>,
 }
 
-/// `None` for an unknown version.
+/// `None` for an unknown version, or for groups beyond their limits.
 fn decode_principal(bytes: Bytes) -> Result<Option<PrincipalData>, DecodeError> {
     let mut decoder = Decoder::new(bytes, Limits::REQUEST);
-    if decoder.i16()? != PRINCIPAL_VERSION {
+    let version = decoder.i16()?;
+    if ![PRINCIPAL_VERSION, PRINCIPAL_WITH_GROUPS_VERSION].contains(&version) {
         return Ok(None);
     }
 
     let principal =
         Principal::new(&decoder.string(/* flexible */ true)?, &decoder.string(/* flexible */ true)?);
     let has_token_login = decoder.bool()?;
+
+    let mut names = Vec::new();
+    if version == PRINCIPAL_WITH_GROUPS_VERSION {
+        names = decoder.array(/* flexible */ true, |decoder| decoder.string(/* flexible */ true))?;
+    }
+    let Ok(groups) = Groups::from_names(names.iter().map(String::as_str)) else { return Ok(None) };
+
     let mut token_id = None;
     decoder.tagged_fields(|field, tag| {
         let is_known = tag == TOKEN_ID_TAG;
@@ -142,7 +168,7 @@ fn decode_principal(bytes: Bytes) -> Result<Option<PrincipalData>, DecodeError> 
         }
         Ok(is_known)
     })?;
-    Ok(Some(PrincipalData { principal, has_token_login, token_id }))
+    Ok(Some(PrincipalData { principal, groups, has_token_login, token_id }))
 }
 
 /// Forwarded requests have no parts in files.
@@ -173,5 +199,15 @@ mod tests {
         let truncated =
             EnvelopeRequest { request_principal: Some(Bytes::from_static(b"\0\0\x05Us")), ..envelope };
         assert_eq!(requester_of(&truncated), Err(ErrorCode::PrincipalDeserializationFailure));
+    }
+
+    #[test]
+    fn groups_are_forwarded_in_a_version_that_kafka_refuses() {
+        let groups = Groups::from_names(["ops", "/a,b"]).unwrap();
+        let alice = Requester::new(Principal::user("alice"), [10, 0, 0, 7].into()).with_groups(groups);
+        let forwarded = envelope(Bytes::new(), &alice).unwrap();
+
+        assert_ne!(forwarded.request_principal.as_ref().unwrap()[..2], PRINCIPAL_VERSION.to_be_bytes());
+        assert_eq!(requester_of(&forwarded), Ok(alice));
     }
 }

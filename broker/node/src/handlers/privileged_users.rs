@@ -42,11 +42,13 @@ fn privileged_users(config: &SecurityConfig) -> PrivilegedUsers {
         listeners.any(|sasl| sasl.plain_uses_scram && !sasl.plain_users.contains_key(user))
     };
     let logins = config.broker_login.iter().chain(&config.controller_login).filter_map(|login| match login {
-        Sasl::Scram { user, .. } => Some((login.mechanism(), user.clone())),
-        Sasl::Plain { user, .. } if plain_uses_scram(user) => Some((login.mechanism(), user.clone())),
-        Sasl::Plain { .. } | Sasl::DelegationToken { .. } | Sasl::OAuthBearer { .. } | Sasl::Gssapi(_) => {
-            None
-        }
+        Sasl::Scram { user, .. } => Some((login.mechanism()?, user.clone())),
+        Sasl::Plain { user, .. } if plain_uses_scram(user) => Some((login.mechanism()?, user.clone())),
+        Sasl::Plain { .. }
+        | Sasl::DelegationToken { .. }
+        | Sasl::OAuthBearer { .. }
+        | Sasl::Gssapi(_)
+        | Sasl::AwsIam(_) => None,
     });
     PrivilegedUsers {
         super_users: users.map(|principal| principal.name().to_owned()).collect(),

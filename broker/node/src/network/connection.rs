@@ -263,6 +263,8 @@ struct Connection<E: Env> {
     writer: <ConnOf<E> as Conn<FileOf<E>>>::Writer,
     in_flight: VecDeque<InFlightRequest<E>>,
     session: Session,
+    /// A frame that the session has put off. It comes before all others.
+    deferred: Option<Frame>,
     /// Dropped once the client has authenticated.
     unauthenticated: Option<oneshot::Sender<()>>,
     /// Its entry in the table of clients, from then on.
@@ -300,6 +302,7 @@ impl<E: Env> Connection<E> {
             writer,
             in_flight: VecDeque::new(),
             session,
+            deferred: None,
             unauthenticated: Some(unauthenticated),
             listed: None,
         };
@@ -349,7 +352,8 @@ impl<E: Env> Connection<E> {
         let mut idle = Box::pin(env.sleep_until(last_active + idle_max));
         loop {
             while self.may_accept()
-                && let Some(frame) = self.frames.ready_frame().transpose()
+                && let Some(frame) =
+                    self.deferred.take().map(Ok).or_else(|| self.frames.ready_frame().transpose())
             {
                 last_active = env.now();
                 self.accept(frame)?;
@@ -478,6 +482,14 @@ impl<E: Env> Connection<E> {
                 Admission::Respond(response) => {
                     self.apply_login();
                     (ResponseState::Ready(response), false)
+                }
+                Admission::Defer(bytes, wait) => {
+                    self.deferred = Some(Frame { bytes, budget, share, received });
+                    let response = Box::pin(async move {
+                        wait.await;
+                        Some(Vec::new())
+                    });
+                    (ResponseState::Later { response, _memory: RequestMemoryShare::default() }, true)
                 }
                 Admission::Fail(response, reason) => {
                     let env = self.server.node.env.clone();

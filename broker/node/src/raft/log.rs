@@ -159,6 +159,11 @@ pub(crate) enum RecordError {
         "the active controller rejected the forwarded request with {0}; check its log, and that it authorizes this broker"
     )]
     Envelope(model::ErrorCode),
+    /// The active controller cannot read the groups of the client whose request was forwarded.
+    #[error(
+        "the active controller cannot check the ACLs of groups; upgrade all controllers to Ottla 0.5.0 or later"
+    )]
+    GroupsUnsupported,
 }
 
 impl<E: Env> MetadataLog<E> {
@@ -428,6 +433,7 @@ impl RecordError {
         match self {
             RecordError::NotLeader | RecordError::Controller(_) => model::ErrorCode::NotController,
             RecordError::Append(error) => error.code(),
+            RecordError::GroupsUnsupported => model::ErrorCode::UnsupportedVersion,
             RecordError::Encode(_) | RecordError::Envelope(_) => model::ErrorCode::UnknownServerError,
             RecordError::TooLarge(_) => model::ErrorCode::PolicyViolation,
         }

@@ -31,6 +31,8 @@ pub(crate) struct ReadConditions {
     pub(crate) preferred_brokers: Vec<NodeId>,
     /// How often the ACLs have changed, if they apply to the client.
     pub(crate) acl_version: Option<u64>,
+    /// The client's groups, which a re-authentication may replace.
+    pub(crate) groups: security::Groups,
     /// How often a stalled partition has lost its leadership, which its watches cannot report.
     pub(crate) deposed_count: u64,
 }

@@ -6,6 +6,7 @@ mod authorization;
 mod clients;
 mod dead_letters;
 mod delegation_tokens;
+mod groups;
 mod kerberos;
 mod logins;
 mod memory;
@@ -26,7 +27,7 @@ use ottla_node::{
 };
 use security::Principal;
 use security::acl::{Acl, AuthorizerConfig, Operation, PatternType, Permission, ResourceType};
-use security::oauth::Validator;
+use security::oauth::{ClaimPath, ClaimRules, Validator};
 use security::sasl::{Mechanism, ServerConfig};
 use security::scram::{Credential, ScramMechanism};
 use sim::{Host, SimEnv, World};
@@ -62,6 +63,7 @@ fn config(node: i32) -> NodeConfig {
         subject_claim: "sub".to_owned(),
         clock_skew: Duration::ZERO,
         service_accounts: Default::default(),
+        claims: ClaimRules { groups_claim: ClaimPath::parse("groups").ok(), ..Default::default() },
     };
 
     let security = ListenerSecurity {

@@ -59,7 +59,7 @@ impl Caller {
     pub(super) fn principal(&self) -> String {
         match &self.0 {
             None => Principal::anonymous().to_string(),
-            Some(Identity::Described(_, principal)) => principal.clone(),
+            Some(Identity::Described(_, principal, _)) => principal.clone(),
             Some(Identity::LoggedIn(client)) => match &client.config().connection.sasl {
                 Some(Sasl::Plain { user, .. } | Sasl::Scram { user, .. }) => {
                     Principal::user(user).to_string()
@@ -67,6 +67,14 @@ impl Caller {
                 // Only the brokers know which claim of a token names its user.
                 _ => "unknown".to_owned(),
             },
+        }
+    }
+
+    /// The caller's groups, for the audit log. They are known only if the brokers have described the caller.
+    pub(super) fn groups(&self) -> security::Groups {
+        match &self.0 {
+            Some(Identity::Described(_, _, groups)) => groups.clone(),
+            Some(Identity::LoggedIn(_)) | None => security::Groups::default(),
         }
     }
 

@@ -95,6 +95,7 @@ impl RequestAudit {
         let user_agent = request.headers.get(USER_AGENT);
         let actor = Actor {
             principal: caller.principal(),
+            groups: caller.groups(),
             address: peer.ip().to_canonical(),
             client_id: user_agent.map(|value| String::from_utf8_lossy(value.as_bytes()).into_owned()),
             token_id: None,

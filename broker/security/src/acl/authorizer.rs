@@ -146,7 +146,8 @@ impl Authorizer {
         index.all.remove(acl.pattern_type, &acl.resource_name, &());
     }
 
-    /// Super users are always allowed. Otherwise a matching DENY wins over any ALLOW.
+    /// Super users are always allowed. Otherwise a matching DENY, for the user or for one of its groups, wins over any
+    /// ALLOW.
     pub fn authorize(
         &self,
         requester: &Requester,
@@ -213,7 +214,8 @@ impl Authorizer {
         resource_type: ResourceType,
     ) -> impl Iterator<Item = &'a Patterns<Rule>> {
         let index = self.by_type.get(&resource_type);
-        let principals = [requester.principal().as_str(), WILDCARD_PRINCIPAL];
-        principals.into_iter().filter_map(move |principal| index?.by_principal.get(principal))
+        let groups = requester.groups().principals().iter().map(Principal::as_str);
+        let principals = [requester.principal().as_str(), WILDCARD_PRINCIPAL].into_iter().chain(groups);
+        principals.filter_map(move |principal| index?.by_principal.get(principal))
     }
 }

@@ -9,7 +9,7 @@ use model::{ErrorCode, Offset};
 
 use super::EventClass;
 use super::text::{self, LONG_VALUE_BYTES_MAX, NAME_BYTES_MAX, VALUE_BYTES_MAX};
-use crate::Requester;
+use crate::{Groups, Requester};
 
 /// Something that a client did or tried.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +29,8 @@ pub struct Event {
 pub struct Actor {
     /// The principal of its connection.
     pub principal: String,
+    /// The groups that its token lists.
+    pub groups: Groups,
     /// The address that it connects from.
     pub address: IpAddr,
     /// Its client id, or its HTTP user agent.
@@ -128,6 +130,7 @@ impl Actor {
     pub fn new(requester: &Requester, client_id: Option<&str>) -> Self {
         Self {
             principal: text::shortened(requester.principal().as_str(), NAME_BYTES_MAX),
+            groups: requester.groups().clone(),
             address: requester.address(),
             client_id: client_id.map(|id| text::shortened(id, NAME_BYTES_MAX)),
             token_id: requester.token_id().map(str::to_owned),

@@ -8,6 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::repeats::Occurrences;
 use super::{Action, AuditPolicy, Event, Lifecycle, Origin, Resource, Status, Value, text};
+use crate::Groups;
 use crate::sasl::Mechanism;
 
 /// Container runtimes split longer lines.
@@ -145,6 +146,26 @@ fn add_actor(object: &mut Json, Event { actor, .. }: &Event) {
     }
     if let Some(token_id) = &actor.token_id {
         object["actor"]["session"]["credential_uid"] = json!(token_id);
+    }
+    add_groups(object, &actor.groups);
+}
+
+/// Lists as many groups as fit into the line, and counts the others. They take the place of a delegation token's id,
+/// which no session with groups has.
+fn add_groups(object: &mut Json, groups: &Groups) {
+    let mut listed = Vec::new();
+    let mut size_bytes = 0;
+    for group in groups.principals() {
+        size_bytes += text::size_bytes(group.name()) + r#"{"name":""},"#.len();
+        if size_bytes > text::NAME_BYTES_MAX {
+            object["unmapped"]["omitted_groups"] = json!(groups.principals().len() - listed.len());
+            break;
+        }
+        listed.push(json!({"name": group.name()}));
+    }
+
+    if !listed.is_empty() {
+        object["actor"]["user"]["groups"] = listed.into();
     }
 }
 

@@ -63,7 +63,8 @@ impl Repeats {
 
 fn size_bytes(event: &Event) -> usize {
     let length = |text: &Option<String>| text.as_ref().map_or(0, String::len);
-    let actor_bytes = event.actor.principal.len() + length(&event.actor.client_id);
+    let group_bytes: usize = event.actor.groups.principals().iter().map(|group| group.as_str().len()).sum();
+    let actor_bytes = event.actor.principal.len() + group_bytes + length(&event.actor.client_id);
     let action_bytes = match &event.action {
         Action::Login { user, reason, .. } => length(user) + length(reason),
         Action::Request { resource, .. } => {

@@ -258,3 +258,20 @@ proptest! {
         prop_assert!(name == text || count >= 100 && text.starts_with(name.strip_suffix('…').unwrap()));
     }
 }
+
+#[test]
+fn an_event_lists_the_groups_that_fit_and_counts_the_others() {
+    let (log, lines) = open(0);
+    let names = Vec::from_iter((0..256).map(|number| format!("{number:03}{}", "\u{85}".repeat(20))));
+    for count in [2, 256] {
+        let mut change = event(EventClass::Changes, "alice", orders());
+        change.actor.groups = crate::Groups::from_names(names[..count].iter().map(String::as_str)).unwrap();
+        log.record(change);
+
+        let line = lines.take().remove(0);
+        let listed = line["actor"]["user"]["groups"].as_array().unwrap();
+        let omitted = line["unmapped"]["omitted_groups"].as_u64().unwrap_or(0) as usize;
+        assert_eq!(listed[1]["name"], names[1]);
+        assert_eq!((listed.len() + omitted, omitted > 0), (count, count == 256));
+    }
+}

@@ -28,6 +28,15 @@ enum Material {
     Curve { name: String, point: Vec<u8> },
 }
 
+/// How logins ask for a fetch of the key set, and learn that it has ended.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct KeyFetches {
+    /// Counts the tokens that have named an unknown key.
+    pub requested: u64,
+    /// What `requested` was when the latest fetch that has ended began. An earlier fetch could have missed a new key.
+    pub served: u64,
+}
+
 impl KeySet {
     /// Reads a JWKS document. Encryption keys and keys of unknown types are skipped.
     ///

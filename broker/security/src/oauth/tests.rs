@@ -15,6 +15,7 @@ pub(crate) fn validator() -> Validator {
         subject_claim: "sub".to_owned(),
         clock_skew: Duration::from_secs(30),
         service_accounts: ServiceAccountNames::Unreserved,
+        claims: ClaimRules::default(),
     }
 }
 
@@ -43,7 +44,11 @@ fn only_a_signed_current_token_for_this_audience_is_accepted() {
     let good = token(&key, &header, &unchanged);
     assert_eq!(
         validate(&good),
-        Ok(ValidToken { subject: "app".to_owned(), expires_at: TimestampMs(1_100_000) })
+        Ok(ValidToken {
+            subject: "app".to_owned(),
+            groups: Groups::default(),
+            expires_at: TimestampMs(1_100_000)
+        })
     );
     assert!(validate(&token(&key, &header, &json!({"exp": 971}))).is_ok(), "within the clock skew");
 
@@ -119,5 +124,102 @@ fn a_service_account_needs_its_own_listener_and_the_issuer_of_the_key_set() {
         (validate(Refused, None, &format!(" {POD}")), "is reserved"),
     ] {
         assert!(result.unwrap_err().contains(expected), "{expected}");
+    }
+}
+
+/// Validates a token that has `changes` to the usual claims, and `header_type` as the `typ` of its header.
+fn validate_with(rules: &ClaimRules, header_type: &str, changes: &Value) -> Result<ValidToken, String> {
+    let key = new_key();
+    let [x, y] = [1..33, 33..65].map(|range| URL_SAFE_NO_PAD.encode(&key.public_key().as_ref()[range]));
+    let document = json!({"keys": [{"kty": "EC", "crv": "P-256", "x": x, "y": y}]});
+    let keys = KeySet::parse(document.to_string().as_bytes()).unwrap();
+
+    let token = token(&key, &json!({"alg": "ES256", "typ": header_type}), changes);
+    let validator = Validator { claims: rules.clone(), ..validator() };
+    validator.validate(&token, &keys, NOW).map_err(|error| error.to_string())
+}
+
+#[test]
+fn a_required_type_refuses_an_id_token() {
+    for (required, header_type, claims, is_accepted) in [
+        ("Bearer", "JWT", json!({"typ": "Bearer"}), true),
+        ("Bearer", "JWT", json!({"token_type": "Bearer"}), true),
+        ("Bearer", "JWT", json!({"typ": "ID"}), false),
+        ("Bearer", "JWT", json!({"typ": "ID", "token_type": "Bearer"}), false),
+        ("Bearer", "JWT", json!({}), false),
+        ("at+jwt", "application/AT+JWT", json!({}), true),
+        ("at+jwt", "JWT", json!({"typ": "Bearer"}), false),
+    ] {
+        let rules = ClaimRules { token_type: Some(required.to_owned()), ..ClaimRules::default() };
+        let result = validate_with(&rules, header_type, &claims);
+        assert_eq!(result.is_ok(), is_accepted, "{required}, {header_type}, {claims}: {result:?}");
+    }
+}
+
+#[test]
+fn every_required_claim_must_have_one_of_its_values() {
+    let required = r#"[{"claim": ["realm", "roles"], "values": ["kafka", "admin"]},
+                       {"claim": ["verified"], "values": ["true"]}, {"claim": ["org.id"]}]"#;
+    let rules =
+        ClaimRules { required: RequiredClaim::parse_list(required).unwrap(), ..ClaimRules::default() };
+    let check = |name: &str, value: Value| {
+        let mut claims = json!({"realm": {"roles": ["web", "kafka"]}, "verified": true, "org.id": 7});
+        claims[name] = value;
+        validate_with(&rules, "JWT", &claims).err().unwrap_or_default()
+    };
+
+    assert_eq!(check("other", json!(1)), "");
+    assert_eq!(check("realm", json!({"roles": "admin"})), "");
+    assert!(check("realm", json!({"roles": ["kafka-readers"]})).contains("none of [\"kafka\", \"admin\"]"));
+    assert!(check("realm", json!("kafka")).contains("no object on the way"));
+    assert!(check("verified", json!(false)).contains("'verified'"));
+    assert!(check("org.id", Value::Null).contains("has no claim 'org.id'"));
+
+    for misspelt in [r#"[{"claim": ["a"], "value": ["b"]}]"#, r#"[{"claim": []}]"#, r#"{"a": "b"}"#] {
+        assert!(RequiredClaim::parse_list(misspelt).is_err(), "{misspelt}");
+    }
+}
+
+#[test]
+fn the_fallback_names_only_a_token_without_the_usual_claim() {
+    let rules = ClaimRules {
+        fallback_claim: Some("client_id".to_owned()),
+        fallback_prefix: "client-".to_owned(),
+        ..ClaimRules::default()
+    };
+    let subject = |claims: Value| validate_with(&rules, "JWT", &claims).map(|token| token.subject);
+
+    assert_eq!(subject(json!({"client_id": "shop"})).unwrap(), "app");
+    assert_eq!(subject(json!({"sub": null, "client_id": "shop"})).unwrap(), "client-shop");
+    assert!(subject(json!({"sub": null})).unwrap_err().contains("neither the claim 'sub' nor 'client_id'"));
+}
+
+#[test]
+fn groups_are_read_whole_or_the_token_is_refused() {
+    let groups = |path: &str, claims: Value| {
+        let rules =
+            ClaimRules { groups_claim: Some(ClaimPath::parse(path).unwrap()), ..ClaimRules::default() };
+        validate_with(&rules, "JWT", &claims).map(|token| token.groups.names())
+    };
+    let numbered = |count| Vec::from_iter((0..count).map(|number: u32| number.to_string()));
+
+    assert_eq!(groups("groups", json!({"groups": ["/b/x", "/a/x", "/b/x"]})).unwrap(), ["/a/x", "/b/x"]);
+    assert_eq!(groups("groups", json!({"groups": "CN=a,OU=b"})).unwrap(), ["CN=a,OU=b"]);
+    assert_eq!(groups("https://a.b/groups", json!({"https://a.b/groups": ["x"]})).unwrap(), ["x"]);
+    assert_eq!(groups(r#"["realm", "roles"]"#, json!({"realm": {"roles": ["x"]}})).unwrap(), ["x"]);
+    assert_eq!(groups("groups", json!({"groups": numbered(256)})).unwrap().len(), 256);
+    for without in [json!({}), json!({"groups": null}), json!({"groups": []}), json!({"groups": ""})] {
+        assert!(groups("groups", without).unwrap().is_empty());
+    }
+
+    for (claims, expected) in [
+        (json!({"groups": ["a", 1]}), "not text or a list of texts"),
+        (json!({"groups": {"a": "b"}}), "not text or a list of texts"),
+        (json!({"groups": numbered(257)}), "257 groups"),
+        (json!({"groups": "x".repeat(1025)}), "longer than 1024 bytes"),
+        (json!({"_claim_names": {"groups": "src1"}}), "Entra ID"),
+        (json!({"hasgroups": true}), "Entra ID"),
+    ] {
+        assert!(groups("groups", claims).unwrap_err().contains(expected), "{expected}");
     }
 }

@@ -6,10 +6,10 @@ use model::TimestampMs;
 
 use super::TOKEN_EXTENSION;
 use super::messages::{self, SEPARATOR, attribute};
-use crate::Secret;
 use crate::kerberos::{Initiator, Ticket};
 use crate::scram::{Credential, ITERATIONS, ScramMechanism};
 use crate::secret::is_same;
+use crate::{Secret, aws};
 
 /// No channel binding and no authorization id.
 const GS2_HEADER: &str = "n,,";
@@ -29,6 +29,7 @@ pub struct ClientExchange(State);
 enum State {
     AwaitsResult,
     AwaitsBearerResult,
+    AwaitsAwsResult,
     AwaitsOffer(Initiator),
     AwaitsChallenge { mechanism: ScramMechanism, password: Secret, nonce: String, first_bare: String },
     AwaitsVerifier(Vec<u8>),
@@ -82,6 +83,11 @@ impl ClientExchange {
         (Self(State::AwaitsBearerResult), message.into_bytes())
     }
 
+    /// Starts `AWS_MSK_IAM` with a [signed message](crate::aws::Signer::msk_message).
+    pub fn aws_iam(message: &Secret) -> (Self, Vec<u8>) {
+        (Self(State::AwaitsAwsResult), message.expose().into())
+    }
+
     /// Starts GSSAPI. `random` must be cryptographically secure.
     pub fn gssapi(ticket: &Ticket, now: TimestampMs, mut random: impl FnMut() -> u64) -> (Self, Vec<u8>) {
         let (initiator, token) = Initiator::start(ticket, now, &mut random);
@@ -96,6 +102,13 @@ impl ClientExchange {
         let message = String::from_utf8_lossy(token);
         match std::mem::replace(&mut self.0, State::Ended) {
             State::AwaitsResult => Ok(ClientStep::Done),
+            State::AwaitsAwsResult => {
+                let result: serde_json::Value = serde_json::from_slice(token).unwrap_or_default();
+                if result["version"] != aws::MESSAGE_VERSION {
+                    return Err(format!("the broker's response to {} is malformed", aws::MECHANISM));
+                }
+                Ok(ClientStep::Done)
+            }
             State::AwaitsOffer(initiator) => {
                 let choice = initiator.finish(token)?;
                 self.0 = State::AwaitsResult;

@@ -9,12 +9,12 @@ use model::TimestampMs;
 
 use super::Mechanism;
 use super::messages::{SEPARATOR, split_gs2_header};
-use crate::Secret;
 use crate::delegation::TokenLookup;
 use crate::kerberos::{Acceptor, KerberosLoginError, Negotiation, Progress};
 use crate::oauth::{KeySet, TokenError, Validator};
 use crate::scram::{Credential, ScramMechanism};
 use crate::service_account::ServiceAccountNames;
+use crate::{Groups, Secret};
 use scram::ScramState;
 
 /// The longest user name and client nonce.
@@ -126,6 +126,8 @@ impl ServerContext<'_> {
 pub struct Login {
     /// The principal's name.
     pub user: String,
+    /// The groups that an OAuth token lists.
+    pub groups: Groups,
     /// When the token expires.
     pub expires_at: Option<TimestampMs>,
     /// The stored credential that the login was verified against.
@@ -137,7 +139,13 @@ pub struct Login {
 impl Login {
     /// A login that does not expire and depends on no stored credential.
     pub(crate) fn for_user(user: impl Into<String>) -> Self {
-        Self { user: user.into(), expires_at: None, credential: None, delegation_token: None }
+        Self {
+            user: user.into(),
+            groups: Groups::default(),
+            expires_at: None,
+            credential: None,
+            delegation_token: None,
+        }
     }
 }
 
@@ -155,7 +163,8 @@ pub struct LoginError {
 pub enum ServerStep {
     /// Send this and wait for the next token.
     Challenge(Vec<u8>),
-    /// As `Challenge`, for a token that was signed with an unknown key: the key set should be fetched again.
+    /// As `Challenge`, for a token that was signed with an unknown key: the key set should be fetched again, and
+    /// the token then be given to a new exchange.
     UnknownKey(Vec<u8>),
     /// Send this; the client is authenticated.
     Success(Vec<u8>, Login),
@@ -309,7 +318,11 @@ impl ServerExchange {
                 check_authorization_id(header.authorization_id.as_deref(), &token.subject)?;
                 Ok(ServerStep::Success(
                     Vec::new(),
-                    Login { expires_at: Some(token.expires_at), ..Login::for_user(token.subject) },
+                    Login {
+                        groups: token.groups,
+                        expires_at: Some(token.expires_at),
+                        ..Login::for_user(token.subject)
+                    },
                 ))
             }
             Err(error) => {

@@ -39,6 +39,11 @@ pub(super) const UNAUTHENTICATED_MAX: &str = "ottla.max.unauthenticated.connecti
 pub(super) const REFUSED_SERIALS: &str = "ottla.ssl.refused.serials.location";
 pub(super) const PLAIN_USES_SCRAM: &str = "ottla.sasl.plain.scram.credentials";
 pub(super) const SERVICE_ACCOUNTS: &str = "ottla.sasl.oauthbearer.service.accounts";
+pub(super) const GROUPS_CLAIM: &str = "ottla.sasl.oauthbearer.groups.claim";
+pub(super) const TOKEN_TYPE: &str = "ottla.sasl.oauthbearer.token.type";
+pub(super) const REQUIRED_CLAIMS: &str = "ottla.sasl.oauthbearer.required.claims";
+pub(super) const FALLBACK_CLAIM: &str = "ottla.sasl.oauthbearer.sub.fallback.claim.name";
+pub(super) const FALLBACK_PREFIX: &str = "ottla.sasl.oauthbearer.sub.fallback.prefix";
 pub(super) const SCRAM_TOKENS_ONLY: &str = "ottla.sasl.scram.tokens.only";
 pub(super) const JWKS_TRUSTSTORE: &str = "ottla.sasl.oauthbearer.jwks.truststore.location";
 
@@ -372,6 +377,38 @@ pub const OWN_KEYS: &[OwnKey] = &[
         is_per_listener: true,
         default: "false",
         doc: "If `true`, SCRAM accepts delegation tokens and no passwords.",
+    },
+    OwnKey {
+        name: GROUPS_CLAIM,
+        is_per_listener: true,
+        default: "",
+        doc: "The claim of a token that lists its user's [groups](../operations/use-oauth.md#acls-for-groups): a name, or \
+              the path to a nested claim as a JSON list of names.",
+    },
+    OwnKey {
+        name: TOKEN_TYPE,
+        is_per_listener: true,
+        default: "",
+        doc: "The type that a token must have in its claim `typ` or `token_type`, or in the `typ` of its header. `Bearer` \
+              refuses Keycloak's ID tokens.",
+    },
+    OwnKey {
+        name: REQUIRED_CLAIMS,
+        is_per_listener: true,
+        default: "",
+        doc: "Claims that a token must have, as JSON: `[{\"claim\": [\"azp\"], \"values\": [\"shop\"]}]`.",
+    },
+    OwnKey {
+        name: FALLBACK_CLAIM,
+        is_per_listener: true,
+        default: "",
+        doc: "The claim that names the principal if a token lacks that of `sasl.oauthbearer.sub.claim.name`.",
+    },
+    OwnKey {
+        name: FALLBACK_PREFIX,
+        is_per_listener: true,
+        default: "",
+        doc: "Text that is put before a name from the fallback claim.",
     },
     OwnKey {
         name: SERVICE_ACCOUNTS,

@@ -7,6 +7,9 @@ impl Json for DescribeAccessRequest {
     fn json(&self, version: i16) -> Value {
         let mut object = Map::new();
         object.insert("principal".to_owned(), self.principal.json(version));
+        if version == 1 {
+            object.insert("groups".to_owned(), self.groups.json(version));
+        }
         object.insert("user".to_owned(), self.user.json(version));
         object.insert("password".to_owned(), self.password.json(version));
         object.insert("token".to_owned(), self.token.json(version));
@@ -20,6 +23,7 @@ impl Sample for DescribeAccessRequest {
     fn sample(random: &mut Random, version: i16) -> Self {
         Self {
             principal: Sample::sample(random, version),
+            groups: if version == 1 { Sample::sample(random, version) } else { Vec::new() },
             user: Sample::sample(random, version),
             password: Sample::sample(random, version),
             token: Sample::sample(random, version),

@@ -10,6 +10,12 @@ impl Json for DescribeAccessResponse {
         object.insert("errorCode".to_owned(), self.error_code.json(version));
         object.insert("errorMessage".to_owned(), self.error_message.json(version));
         object.insert("principal".to_owned(), self.principal.json(version));
+        if version == 1 {
+            object.insert("groups".to_owned(), self.groups.json(version));
+        }
+        if version == 1 {
+            object.insert("hasUnknownKey".to_owned(), self.has_unknown_key.json(version));
+        }
         object.insert("lifetimeMs".to_owned(), self.lifetime_ms.json(version));
         object.insert("topicOperations".to_owned(), self.topic_operations.json(version));
         Value::Object(object)
@@ -23,6 +29,8 @@ impl Sample for DescribeAccessResponse {
             error_code: Sample::sample(random, version),
             error_message: Sample::sample(random, version),
             principal: Sample::sample(random, version),
+            groups: if version == 1 { Sample::sample(random, version) } else { Vec::new() },
+            has_unknown_key: if version == 1 { Sample::sample(random, version) } else { false },
             lifetime_ms: Sample::sample(random, version),
             topic_operations: Sample::sample(random, version),
         }

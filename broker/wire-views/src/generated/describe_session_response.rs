@@ -21,6 +21,9 @@ impl Json for DescribeSessionResponse {
         if self.acl_enforcement != 0 {
             object.insert("aclEnforcement".to_owned(), self.acl_enforcement.json(version));
         }
+        if !self.groups.is_empty() {
+            object.insert("groups".to_owned(), self.groups.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -41,6 +44,7 @@ impl Sample for DescribeSessionResponse {
             has_authorizer: Sample::sample(random, version),
             is_super_user: Sample::sample(random, version),
             acl_enforcement: Sample::sample(random, version),
+            groups: Sample::sample(random, version),
         }
     }
 }

@@ -129,7 +129,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::DescribeMirrorTopics, Some((0, 0)), None),
     (ApiKey::AlterMirrorTopics, Some((0, 1)), Some((0, 1))),
     (ApiKey::MirrorAppend, Some((0, 0)), None),
-    (ApiKey::DescribeAccess, Some((0, 0)), None),
+    (ApiKey::DescribeAccess, Some((0, 1)), None),
     (ApiKey::DescribeRemoteStorage, Some((0, 0)), None),
     (ApiKey::AlterBackupState, None, Some((0, 0))),
     (ApiKey::CheckBackupPartitions, Some((0, 0)), None),

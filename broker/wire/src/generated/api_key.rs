@@ -95,7 +95,7 @@ crate::api_key::api_keys! {
     20000 DescribeMirrorTopics 0..=0 Some(0);
     20001 AlterMirrorTopics 0..=1 Some(0);
     20002 MirrorAppend 0..=0 Some(0);
-    20003 DescribeAccess 0..=0 Some(0);
+    20003 DescribeAccess 0..=1 Some(0);
     20004 DescribeRemoteStorage 0..=0 Some(0);
     20005 AlterBackupState 0..=0 Some(0);
     20006 CheckBackupPartitions 0..=0 Some(0);

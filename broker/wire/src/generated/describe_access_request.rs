@@ -5,6 +5,7 @@ use crate::generated_code::*;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DescribeAccessRequest {
     pub principal: Option<String>,
+    pub groups: Vec<String>,
     pub user: Option<String>,
     pub password: Option<String>,
     pub token: Option<String>,
@@ -14,19 +15,20 @@ pub struct DescribeAccessRequest {
 
 impl Message for DescribeAccessRequest {
     const NAME: &'static str = "DescribeAccessRequest";
-    const VERSIONS: RangeInclusive<i16> = 0..=0;
+    const VERSIONS: RangeInclusive<i16> = 0..=1;
     const FLEXIBLE: Option<i16> = Some(0);
 
     fn decode(d: &mut Decoder, version: i16) -> Result<Self, DecodeError> {
         known_version::<Self>(version)?;
         let principal = d.nullable_string(true)?;
+        let groups = if version == 1 { d.array(true, |d| d.string(true))? } else { Vec::new() };
         let user = d.nullable_string(true)?;
         let password = d.nullable_string(true)?;
         let token = d.nullable_string(true)?;
         let certificates = d.array(true, |d| DescribeAccessCertificate::decode(d, version))?;
         let topics = d.array(true, |d| d.string(true))?;
         d.skip_tagged_fields()?;
-        Ok(Self { principal, user, password, token, certificates, topics })
+        Ok(Self { principal, groups, user, password, token, certificates, topics })
     }
 
     fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
@@ -36,6 +38,14 @@ impl Message for DescribeAccessRequest {
             Some(value) => {
                 e.string(value, true)?;
             }
+        }
+        if version == 1 {
+            e.array_len(self.groups.len(), true)?;
+            for item in &self.groups {
+                e.string(item, true)?;
+            }
+        } else if !self.groups.is_empty() {
+            return Err(EncodeError::FieldAbsent { field: "DescribeAccessRequest.groups", version });
         }
         match &self.user {
             None => e.null_string(true),

@@ -8,6 +8,8 @@ pub struct DescribeAccessResponse {
     pub error_code: i16,
     pub error_message: Option<String>,
     pub principal: String,
+    pub groups: Vec<String>,
+    pub has_unknown_key: bool,
     pub lifetime_ms: i64,
     pub topic_operations: Vec<i32>,
 }
@@ -19,6 +21,8 @@ impl Default for DescribeAccessResponse {
             error_code: 0,
             error_message: None,
             principal: String::new(),
+            groups: Vec::new(),
+            has_unknown_key: false,
             lifetime_ms: -1,
             topic_operations: Vec::new(),
         }
@@ -27,7 +31,7 @@ impl Default for DescribeAccessResponse {
 
 impl Message for DescribeAccessResponse {
     const NAME: &'static str = "DescribeAccessResponse";
-    const VERSIONS: RangeInclusive<i16> = 0..=0;
+    const VERSIONS: RangeInclusive<i16> = 0..=1;
     const FLEXIBLE: Option<i16> = Some(0);
 
     fn decode(d: &mut Decoder, version: i16) -> Result<Self, DecodeError> {
@@ -36,10 +40,21 @@ impl Message for DescribeAccessResponse {
         let error_code = d.i16()?;
         let error_message = d.nullable_string(true)?;
         let principal = d.string(true)?;
+        let groups = if version == 1 { d.array(true, |d| d.string(true))? } else { Vec::new() };
+        let has_unknown_key = if version == 1 { d.bool()? } else { false };
         let lifetime_ms = d.i64()?;
         let topic_operations = d.array(true, Decoder::i32)?;
         d.skip_tagged_fields()?;
-        Ok(Self { throttle_time_ms, error_code, error_message, principal, lifetime_ms, topic_operations })
+        Ok(Self {
+            throttle_time_ms,
+            error_code,
+            error_message,
+            principal,
+            groups,
+            has_unknown_key,
+            lifetime_ms,
+            topic_operations,
+        })
     }
 
     fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
@@ -53,6 +68,17 @@ impl Message for DescribeAccessResponse {
             }
         }
         e.string(&self.principal, true)?;
+        if version == 1 {
+            e.array_len(self.groups.len(), true)?;
+            for item in &self.groups {
+                e.string(item, true)?;
+            }
+        } else if !self.groups.is_empty() {
+            return Err(EncodeError::FieldAbsent { field: "DescribeAccessResponse.groups", version });
+        }
+        if version == 1 {
+            e.bool(self.has_unknown_key);
+        }
         e.i64(self.lifetime_ms);
         e.array_len(self.topic_operations.len(), true)?;
         for item in &self.topic_operations {

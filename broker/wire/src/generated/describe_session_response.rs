@@ -17,6 +17,7 @@ pub struct DescribeSessionResponse {
     pub has_authorizer: bool,
     pub is_super_user: bool,
     pub acl_enforcement: i8,
+    pub groups: Vec<String>,
 }
 
 impl Default for DescribeSessionResponse {
@@ -35,6 +36,7 @@ impl Default for DescribeSessionResponse {
             has_authorizer: false,
             is_super_user: false,
             acl_enforcement: 0,
+            groups: Vec::new(),
         }
     }
 }
@@ -59,9 +61,11 @@ impl Message for DescribeSessionResponse {
         let has_authorizer = d.bool()?;
         let is_super_user = d.bool()?;
         let mut acl_enforcement = 0;
+        let mut groups = Vec::new();
         d.tagged_fields(|d, tag| {
             match tag {
                 0 => acl_enforcement = d.i8()?,
+                1 => groups = d.array(true, |d| d.string(true))?,
                 _ => return Ok(false),
             }
             Ok(true)
@@ -80,6 +84,7 @@ impl Message for DescribeSessionResponse {
             has_authorizer,
             is_super_user,
             acl_enforcement,
+            groups,
         })
     }
 
@@ -113,10 +118,20 @@ impl Message for DescribeSessionResponse {
         e.bool(self.has_authorizer);
         e.bool(self.is_super_user);
         let has_acl_enforcement = self.acl_enforcement != 0;
-        e.unsigned_varint(u32::from(has_acl_enforcement));
+        let has_groups = !self.groups.is_empty();
+        e.unsigned_varint(u32::from(has_acl_enforcement) + u32::from(has_groups));
         if has_acl_enforcement {
             e.tagged_field(0, |e| {
                 e.i8(self.acl_enforcement);
+                Ok(())
+            })?;
+        }
+        if has_groups {
+            e.tagged_field(1, |e| {
+                e.array_len(self.groups.len(), true)?;
+                for item in &self.groups {
+                    e.string(item, true)?;
+                }
                 Ok(())
             })?;
         }

@@ -60,7 +60,8 @@ pub type FetchedPartition<'a> = (i32, Fetched<&'a [u8]>);
 /// An ACL of a user, with Kafka's codes.
 #[derive(Clone, Debug)]
 pub struct Acl {
-    pub user: String,
+    /// Such as `User:alice`.
+    pub principal: String,
     pub host: &'static str,
     pub resource_type: i8,
     pub name: String,
@@ -81,9 +82,9 @@ impl Acl {
 
     /// Allows an operation on a literal name, from any host.
     pub fn allow(user: &str, operation: i8, resource_type: i8, name: &str) -> Acl {
-        let user = user.to_owned();
+        let principal = format!("User:{user}");
         let name = name.to_owned();
-        Acl { user, host: "*", resource_type, name, is_prefix: false, operation, is_allowed: true }
+        Acl { principal, host: "*", resource_type, name, is_prefix: false, operation, is_allowed: true }
     }
 }
 
@@ -208,7 +209,7 @@ impl Probe {
                 body.i8(acl.resource_type);
                 body.string(&acl.name);
                 body.i8(if acl.is_prefix { 4 } else { 3 });
-                body.string(&format!("User:{}", acl.user));
+                body.string(&acl.principal);
                 body.string(acl.host);
                 body.i8(acl.operation);
                 body.i8(if acl.is_allowed { 3 } else { 2 });

@@ -28,6 +28,8 @@ const SETTINGS: [(&str, &str); 10] = [
     ("group.consumer.assignment.interval.ms", "0"),
 ];
 const LISTENERS: [(&str, &str); 2] = [("SASL", "SASL_PLAINTEXT"), ("SASL_CONTROLLER", "SASL_PLAINTEXT")];
+const UNSIGNED_TOKENS: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required \
+                               unsecuredLoginStringClaim_sub=\"unused\" unsecuredValidatorAllowableClockSkewMs=\"1000\";";
 
 /// A running broker and its SASL listeners.
 struct Node {
@@ -38,7 +40,10 @@ struct Node {
 /// Every request is a check, however many users send it.
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    let users = users::generate(context.full());
+    let mut users = users::generate(context.full());
+    if context.broker_kind() == Kind::Ottla {
+        users.extend(users::members(&users));
+    }
     let names: Vec<&str> = users.iter().map(|user| user.name.as_str()).collect();
     let read = |file: &str| answers::read(context, &format!("acls/{file}.yaml"));
     let kind = context.broker_kind();
@@ -83,6 +88,10 @@ pub fn run(context: &Context) -> Result<Tally> {
 fn matrix(context: &Context, mut requests: Vec<Request>, users: &[&str]) -> Vec<Request> {
     for request in &mut requests {
         request.users = users.iter().map(|user| (*user).to_owned()).collect();
+        // Ottla refuses it to a session with groups.
+        if request.api == "CreateDelegationToken" {
+            request.users.retain(|user| !user.starts_with(users::MEMBER_PREFIX));
+        }
         if context.broker_kind() == Kind::Kafka && request.kafka_listener.is_some() {
             request.listener.clone_from(&request.kafka_listener);
         }
@@ -108,6 +117,9 @@ impl Node {
         let mut listeners = Listeners::reserve(&LISTENERS)?;
         for (name, _) in LISTENERS {
             listeners.enable_passwords(name, users);
+            listeners.set(name, "sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER");
+            listeners.set(name, "oauthbearer.sasl.jaas.config", UNSIGNED_TOKENS);
+            listeners.set(name, "ottla.sasl.oauthbearer.groups.claim", "groups");
         }
         let volume = Volume::new(context, &[])?;
         listeners.configure(&volume, &[&SETTINGS[..], &AUTHORIZER].concat())?;
@@ -121,7 +133,8 @@ impl Node {
 
     fn stop(self) -> Result<(Volume, Listeners)> {
         // Apache Kafka may stop before it has written the leader epoch checkpoint of a new partition.
-        Ok((self.broker.stop(&["gathering leader epochs from the log"])?.0, self.listeners))
+        let expected = ["gathering leader epochs from the log", "accepts unsigned OAUTHBEARER tokens"];
+        Ok((self.broker.stop(&expected)?.0, self.listeners))
     }
 
     fn addresses(&self) -> Addresses {

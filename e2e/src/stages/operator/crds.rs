@@ -244,6 +244,16 @@ const CHANGES: &[Change] = &[
         error: "spec.userName: Forbidden: a user cannot be renamed",
     },
     Change {
+        resource: "oku/payments-oncall --subresource=status",
+        patch: r#"[{"op": "add", "path": "/status", "value": {"username": "Group:a", "principalType": "Group"}}]"#,
+        error: "",
+    },
+    Change {
+        resource: "oku/payments-oncall",
+        patch: r#"[{"op": "remove", "path": "/spec/principalType"}, {"op": "remove", "path": "/spec/userName"}]"#,
+        error: "spec.principalType: Forbidden: a user cannot become a group",
+    },
+    Change {
         resource: "oku/subject",
         patch: r#"[{"op": "replace", "path": "/spec/cluster", "value": "smallest"}]"#,
         error: "spec.cluster: Forbidden: a user cannot move to another cluster",

@@ -298,6 +298,7 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     super::bootstrap_service::check_spec(spec, violations);
     kerberos::check_spec(spec, violations);
     super::service_accounts::check_spec(spec, violations);
+    super::sign_in::check_spec(spec, violations);
     super::audit::check_spec(spec, violations);
     super::remote_storage::check_spec(spec, violations);
     super::restore::check_spec(spec, violations);

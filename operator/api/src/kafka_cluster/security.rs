@@ -127,6 +127,32 @@ pub struct ListenerAuthentication {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 256))]
     pub user_name_claim: Option<String>,
+    /// For `oauth`: the claim that holds the user name of a token without `userNameClaim`, such as `client_id`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 256))]
+    pub fallback_user_name_claim: Option<String>,
+    /// Text that is put before a name from `fallbackUserNameClaim`, so that no such name equals a person's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 256))]
+    pub fallback_user_name_prefix: Option<String>,
+    /// For `oauth`: the path to the claim that lists the user's groups, such as `[groups]` or `[realm_access, roles]`.
+    /// The ACLs of `Group:<name>` then apply to the user too.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 8), inner(length(min = 1, max = 256)))]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub groups_claim: Option<Vec<String>>,
+    /// For `oauth`: the type that a token must have in its claim `typ` or `token_type`, or in the `typ` of its header.
+    /// `Bearer` refuses Keycloak's ID tokens, and `at+jwt` those of a provider that follows RFC 9068.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 64))]
+    pub token_type: Option<String>,
+    /// For `oauth`: claims that every token must have.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 16), extend("x-kubernetes-list-type" = "atomic"))]
+    pub required_claims: Option<Vec<RequiredClaim>>,
+    /// For `oauth`: gives the console a "Sign in" button, which leads to `issuer`. A change restarts no pod.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sign_in: Option<super::SignIn>,
     /// With `jwksUrl`: the CA certificates that verify the JWKS endpoint, instead of the public roots. For
     /// `tls`: CA certificates whose client certificates are accepted in addition to those of the cluster's
     /// clients CA. An entry that is not a CA certificate matches only itself.
@@ -157,10 +183,31 @@ pub struct ListenerAuthentication {
     pub principal_to_local_rules: Option<Vec<String>>,
 }
 
+/// A claim that a token must have.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RequiredClaim {
+    /// The path to the claim, such as `[azp]` or `[realm_access, roles]`.
+    #[schemars(length(min = 1, max = 8), inner(length(min = 1, max = 256)))]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub claim: Vec<String>,
+    /// The claim must be one of these, or a list that contains one. Quote numbers and booleans. Without this field, any
+    /// value is accepted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 32), inner(length(min = 1, max = 256)))]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub values: Option<Vec<String>>,
+}
+
 fn authentication_validations() -> Vec<serde_json::Value> {
-    [rules::AUTHENTICATION, kerberos::AUTHENTICATION, service_accounts::AUTHENTICATION]
-        .map(|rules| validations(rules, &[]))
-        .concat()
+    [
+        rules::AUTHENTICATION,
+        kerberos::AUTHENTICATION,
+        service_accounts::AUTHENTICATION,
+        super::sign_in::AUTHENTICATION,
+    ]
+    .map(|rules| validations(rules, &[]))
+    .concat()
 }
 
 /// The authentication mechanism of a listener.

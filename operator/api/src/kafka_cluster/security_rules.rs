@@ -147,6 +147,41 @@ pub(super) const AUTHENTICATION: &[Rule<ListenerAuthentication>] = &[
         holds: |it| it.user_name_claim.as_deref().is_none_or(is_graphic),
     },
     Rule {
+        field: "",
+        message: "groupsClaim, tokenType, requiredClaims and fallbackUserNameClaim apply only to type oauth: remove them",
+        cel: "self.type == 'oauth' || !(has(self.groupsClaim) || has(self.tokenType) || has(self.requiredClaims) || \
+              has(self.fallbackUserNameClaim))",
+        holds: |it| {
+            let has_claims = it.groups_claim.is_some() || it.required_claims.is_some();
+            it.kind == Type::OAuth
+                || !(has_claims || it.token_type.is_some() || it.fallback_user_name_claim.is_some())
+        },
+    },
+    Rule {
+        field: "fallbackUserNamePrefix",
+        message: "the prefix is for the names from fallbackUserNameClaim: set that too, or remove the prefix",
+        cel: "!has(self.fallbackUserNamePrefix) || has(self.fallbackUserNameClaim)",
+        holds: |it| it.fallback_user_name_prefix.is_none() || it.fallback_user_name_claim.is_some(),
+    },
+    Rule {
+        field: "fallbackUserNameClaim",
+        message: "use printable ASCII characters without spaces",
+        cel: "!has(self.fallbackUserNameClaim) || self.fallbackUserNameClaim.matches('^[!-~]+$')",
+        holds: |it| it.fallback_user_name_claim.as_deref().is_none_or(is_graphic),
+    },
+    Rule {
+        field: "fallbackUserNamePrefix",
+        message: "use printable ASCII characters without spaces",
+        cel: "!has(self.fallbackUserNamePrefix) || self.fallbackUserNamePrefix.matches('^[!-~]+$')",
+        holds: |it| it.fallback_user_name_prefix.as_deref().is_none_or(is_graphic),
+    },
+    Rule {
+        field: "tokenType",
+        message: "use printable ASCII characters without spaces",
+        cel: "!has(self.tokenType) || self.tokenType.matches('^[!-~]+$')",
+        holds: |it| it.token_type.as_deref().is_none_or(is_graphic),
+    },
+    Rule {
         field: "ca",
         message: "ca applies only to the types oauth and tls, and to service-account with jwksUrl: remove it",
         cel: "!has(self.ca) || self.type in ['oauth', 'tls'] || self.type == 'service-account' && has(self.jwksUrl)",

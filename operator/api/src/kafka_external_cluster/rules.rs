@@ -30,6 +30,18 @@ pub(super) const SPEC: &[Rule<KafkaExternalClusterSpec>] = &[
                 || spec.authentication.as_ref().is_none_or(|login| login.kind != LinkAuthenticationType::Tls)
         },
     },
+    Rule {
+        field: "tls",
+        message: "the type aws-iam needs TLS: set tls, if only to {}",
+        cel: "!has(self.authentication) || self.authentication.type != 'aws-iam' || has(self.tls)",
+        holds: |spec| {
+            spec.tls.is_some()
+                || spec
+                    .authentication
+                    .as_ref()
+                    .is_none_or(|login| login.kind != LinkAuthenticationType::AwsIam)
+        },
+    },
 ];
 
 pub(super) const REGISTRY: &[Rule<ExternalRegistry>] = &[

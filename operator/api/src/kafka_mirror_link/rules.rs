@@ -140,6 +140,18 @@ pub(super) const SIDE: &[Rule<LinkSide>] = &[
                 || side.authentication.as_ref().is_none_or(|it| it.kind != LinkAuthenticationType::Tls)
         },
     },
+    Rule {
+        field: "tls",
+        message: "the type aws-iam needs TLS: set tls, if only to {}",
+        cel: "!has(self.authentication) || self.authentication.type != 'aws-iam' || has(self.tls)",
+        holds: |side| {
+            side.tls.is_some()
+                || side
+                    .authentication
+                    .as_ref()
+                    .is_none_or(|login| login.kind != LinkAuthenticationType::AwsIam)
+        },
+    },
 ];
 
 pub(crate) const AUTHENTICATION: &[Rule<LinkAuthentication>] = &[
@@ -152,11 +164,15 @@ pub(crate) const AUTHENTICATION: &[Rule<LinkAuthentication>] = &[
     Rule {
         field: "",
         message: "SCRAM and PLAIN take username and password, and neither certificate nor key",
-        cel: "self.type in ['tls', 'kerberos'] || \
+        cel: "self.type in ['tls', 'kerberos', 'aws-iam'] || \
               has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)",
         holds: |it| {
-            matches!(it.kind, LinkAuthenticationType::Tls | LinkAuthenticationType::Kerberos)
-                || fields(it) == [true, true, false, false]
+            matches!(
+                it.kind,
+                LinkAuthenticationType::Tls
+                    | LinkAuthenticationType::Kerberos
+                    | LinkAuthenticationType::AwsIam
+            ) || fields(it) == [true, true, false, false]
         },
     },
     Rule {
@@ -218,7 +234,52 @@ pub(crate) const AUTHENTICATION: &[Rule<LinkAuthentication>] = &[
         cel: r"!has(self.serviceKdcs) || self.serviceKdcs.all(kdc, kdc.matches('^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$'))",
         holds: |it| it.service_kdcs.iter().flatten().all(|kdc| is_kdc(kdc)),
     },
+    Rule {
+        field: "",
+        message: "the type aws-iam takes accessKeyId and secretAccessKey, and no username, password, certificate or key",
+        cel: "self.type != 'aws-iam' || has(self.accessKeyId) && has(self.secretAccessKey) && \
+              !has(self.username) && !has(self.password) && !has(self.certificate) && !has(self.key)",
+        holds: |it| {
+            it.kind != LinkAuthenticationType::AwsIam
+                || it.access_key_id.is_some() && it.secret_access_key.is_some() && fields(it) == [false; 4]
+        },
+    },
+    Rule {
+        field: "",
+        message: "accessKeyId, secretAccessKey, sessionToken, region and roleArn apply only to the type aws-iam: remove them",
+        cel: "self.type == 'aws-iam' || !(has(self.accessKeyId) || has(self.secretAccessKey) || \
+              has(self.sessionToken) || has(self.region) || has(self.roleArn))",
+        holds: |it| {
+            let has_key = [&it.access_key_id, &it.secret_access_key, &it.session_token]
+                .into_iter()
+                .any(Option::is_some);
+            it.kind == LinkAuthenticationType::AwsIam
+                || !has_key && it.region.is_none() && it.role_arn.is_none()
+        },
+    },
+    Rule {
+        field: "region",
+        message: "use the name of one region, such as eu-west-1",
+        cel: "!has(self.region) || self.region.matches('^[a-z]+(-[a-z]+)+-[0-9]+$')",
+        holds: |it| it.region.as_deref().is_none_or(is_region),
+    },
+    Rule {
+        field: "roleArn",
+        message: "use the ARN of a role, such as arn:aws:iam::111122223333:role/mirror",
+        cel: "!has(self.roleArn) || self.roleArn.startsWith('arn:') && self.roleArn.contains(':role/')",
+        holds: |it| it.role_arn.as_ref().is_none_or(|arn| arn.starts_with("arn:") && arn.contains(":role/")),
+    },
 ];
+
+fn is_region(name: &str) -> bool {
+    let parts: Vec<&str> = name.split('-').collect();
+    let [words @ .., number] = parts.as_slice() else { return false };
+    let has_only = |part: &str, class: fn(&u8) -> bool| !part.is_empty() && part.as_bytes().iter().all(class);
+
+    words.len() >= 2
+        && words.iter().all(|word| has_only(word, u8::is_ascii_lowercase))
+        && has_only(number, u8::is_ascii_digit)
+}
 
 fn is_kdc(entry: &str) -> bool {
     !entry.contains(' ') && (is_address(entry) || is_address(&format!("{entry}:88")))

@@ -58,6 +58,16 @@ pub(crate) const USER_CHANGES: &[Transition<KafkaUser>] = &[
         },
     },
     Transition {
+        field: "spec.principalType",
+        message: "a user cannot become a group, nor a group a user: restore the previous value, or create another KafkaUser",
+        cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
+              (has(self.spec.principalType) && self.spec.principalType == 'Group') == \
+              (has(oldSelf.spec.principalType) && oldSelf.spec.principalType == 'Group')",
+        holds: |change| {
+            change.new.spec.is_group() == change.old.spec.is_group() || !change.status_has("username")
+        },
+    },
+    Transition {
         field: "spec.userName",
         message: "a user cannot be renamed: restore the previous name, or create another KafkaUser",
         cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
@@ -104,14 +114,36 @@ pub(super) const SPEC: &[Rule<KafkaUserSpec>] = &[
     Rule {
         field: "userName",
         message: "use printable ASCII characters, without 'User:' at the start and without a space at either end",
-        cel: "!has(self.userName) || self.userName.matches('^[ -~]*$') && !self.userName.startsWith('User:') && \
+        cel: "!has(self.userName) || has(self.principalType) && self.principalType == 'Group' || \
+              self.userName.matches('^[ -~]*$') && !self.userName.startsWith('User:') && \
               !self.userName.startsWith(' ') && !self.userName.endsWith(' ')",
         holds: |spec| {
-            spec.user_name.as_ref().is_none_or(|name| {
-                name.bytes().all(|byte| (b' '..=b'~').contains(&byte))
-                    && !name.starts_with("User:")
-                    && name.trim_matches(' ') == name
-            })
+            spec.is_group()
+                || spec.user_name.as_ref().is_none_or(|name| {
+                    name.bytes().all(|byte| (b' '..=b'~').contains(&byte))
+                        && !name.starts_with("User:")
+                        && name.trim_matches(' ') == name
+                })
+        },
+    },
+    Rule {
+        field: "userName",
+        message: "write the group's name as tokens have it, without 'Group:' at the start and without control characters",
+        cel: "!has(self.userName) || !has(self.principalType) || self.principalType != 'Group' || \
+              !self.userName.matches('^Group:|\\\\p{Cc}')",
+        holds: |spec| {
+            let is_malformed = |name: &String| name.starts_with("Group:") || name.contains(char::is_control);
+            !spec.is_group() || !spec.user_name.as_ref().is_some_and(is_malformed)
+        },
+    },
+    Rule {
+        field: "principalType",
+        message: "a group has only ACLs: remove authentication, quotas and template",
+        cel: "!has(self.principalType) || self.principalType != 'Group' || \
+              !(has(self.authentication) || has(self.quotas) || has(self.template))",
+        holds: |spec| {
+            !spec.is_group()
+                || spec.authentication.is_none() && spec.quotas.is_none() && spec.template.is_none()
         },
     },
     Rule {

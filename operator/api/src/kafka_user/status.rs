@@ -18,9 +18,12 @@ pub struct KafkaUserStatus {
     #[serde(default)]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["type"]))]
     pub conditions: Vec<Condition>,
-    /// Name of the principal that this resource owns, without `User:`.
+    /// Name of the principal that this resource owns, without `User:`. That of a group starts with `Group:`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub username: Option<String>,
+    /// `Group` if that principal is a group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub principal_type: Option<super::PrincipalType>,
     /// What this resource owns of the principal, and deletes with it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "set"))]

@@ -6,7 +6,6 @@ use std::io::IsTerminal;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::fd::AsFd;
 use std::path::PathBuf;
-use std::process::Stdio;
 use std::sync::Arc;
 
 use clap::Args;
@@ -172,10 +171,7 @@ impl Console {
         })?;
 
         if !self.no_open && std::io::stdout().is_terminal() {
-            let mut opener =
-                tokio::process::Command::new(if cfg!(target_os = "macos") { "open" } else { "xdg-open" });
-            // Without a browser, the user has the URL.
-            let _ = opener.arg(&url).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+            crate::terminal::browser::open(&url);
         }
         Ok(())
     }

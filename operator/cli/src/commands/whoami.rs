@@ -7,6 +7,7 @@ use admin::terminal::{printable, printable_json};
 use clap::{Args, ValueEnum};
 use client::{Client, ClientError, DescribedSession, QuotaEntity};
 use env::machine::Machine;
+use security::Principal;
 use security::acl::{Acl, AclFilter, Enforcement, Operation};
 use security::quota::{CLIENT_ID, USER};
 use serde_json::{Value, json};
@@ -15,7 +16,7 @@ use crate::session::connect::Connect;
 use crate::terminal::failure::{CommandError, CommandResult};
 use crate::terminal::output::{self, join};
 
-/// Show who the brokers take you for: your principal, address, login, ACLs and quotas.
+/// Show who the brokers take you for: your principal, groups, address, login, ACLs and quotas.
 ///
 /// Needs no permission. The ACLs are shown with Describe on the cluster, and the quotas with DescribeConfigs on it.
 #[derive(Debug, Args)]
@@ -71,7 +72,7 @@ pub async fn run(env: Machine, args: Whoami) -> CommandResult {
     Ok(0)
 }
 
-/// The ACLs of the principal and of all users, for any host.
+/// The ACLs of the principal, of its groups and of all users, for any host.
 async fn acls(client: &Client<Machine>, session: &DescribedSession) -> Result<Vec<Acl>, String> {
     let mut acls = Vec::new();
     if !session.has_authorizer {
@@ -79,8 +80,9 @@ async fn acls(client: &Client<Machine>, session: &DescribedSession) -> Result<Ve
     }
 
     require(client, Operation::Describe).await?;
-    for principal in [session.principal.as_str(), "User:*"] {
-        let filter = AclFilter { principal: Some(principal.to_owned()), ..AclFilter::default() };
+    let groups = session.groups.iter().map(|name| Principal::group(name).to_string());
+    for principal in [session.principal.clone(), "User:*".to_owned()].into_iter().chain(groups) {
+        let filter = AclFilter { principal: Some(principal), ..AclFilter::default() };
         acls.extend(client.describe_acls(&filter).await.map_err(|error| error.to_string())?);
     }
     Ok(acls)
@@ -116,6 +118,9 @@ impl Caller {
         let mut line = |label: &str, value: &str| text += &format!("{label:<15}{}\n", printable(value));
 
         line("Principal:", &session.principal);
+        for (index, group) in session.groups.iter().enumerate() {
+            line(if index == 0 { "Groups:" } else { "" }, group);
+        }
         line("Address:", &session.host);
         line("Listener:", &format!("{} ({})", session.listener, session.security_protocol));
         line("Mechanism:", session.sasl_mechanism.as_deref().unwrap_or("no SASL"));
@@ -156,6 +161,7 @@ impl Caller {
             "apiVersion": output::API_VERSION,
             "kind": "Session",
             "principal": session.principal,
+            "groups": session.groups,
             "host": session.host,
             "listener": session.listener,
             "securityProtocol": session.security_protocol,

@@ -110,6 +110,8 @@ mod tests {
         "backups verify",
         "completion",
         "console",
+        "login",
+        "logout",
         "demo",
         "down",
         "dump-log",

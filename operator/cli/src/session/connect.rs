@@ -3,8 +3,9 @@
 mod selection;
 mod waiting;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use clap::Args;
@@ -17,7 +18,7 @@ use model::properties::Properties;
 use crate::session::login::{self, Login};
 use crate::session::profiles::forwarding;
 use crate::session::variables::{BOOTSTRAP_VARIABLE, COMMAND_CONFIG_VARIABLE};
-use crate::terminal::failure::CommandError;
+use crate::terminal::failure::{CommandError, note};
 use crate::terminal::hints::WITH_PROPERTIES;
 use crate::terminal::time::parse_duration;
 use selection::Selection;
@@ -45,6 +46,10 @@ pub struct Connect {
     access: Access,
     #[arg(skip = Origin::CommandLine)]
     origin: Origin,
+    /// Whether a profile that signs in must have done so.
+    #[cfg(feature = "sign-in")]
+    #[arg(skip = true)]
+    uses_saved_tokens: bool,
     /// Read once, since that may ask for a password.
     #[arg(skip)]
     selection: OnceLock<Selection>,
@@ -89,6 +94,8 @@ impl Connect {
             request_timeout,
             access: Access::default(),
             origin: Origin::Program,
+            #[cfg(feature = "sign-in")]
+            uses_saved_tokens: true,
             selection: OnceLock::new(),
         }
     }
@@ -96,6 +103,12 @@ impl Connect {
     /// For a command that parses these options itself: lets profiles and the login options apply.
     pub fn with_access(self, access: Access) -> Self {
         Self { access, origin: Origin::CommandLine, ..self }
+    }
+
+    /// For a console whose users log in themselves: takes only a profile's settings, and not its owner's tokens.
+    #[cfg(feature = "console")]
+    pub fn without_saved_tokens(self) -> Self {
+        Self { uses_saved_tokens: false, ..self }
     }
 
     /// Checks that a client can be created from a new profile. Connects to nothing.
@@ -154,6 +167,8 @@ impl Connect {
         change: impl FnOnce(&mut ClientConfig),
     ) -> Result<Client<Machine>, CommandError> {
         self.check_protocol(&bootstrap, &properties)?;
+        warn_of_ignored_options(&properties);
+
         let mut config = ClientConfig {
             bootstrap,
             request_timeout: self.request_timeout,
@@ -235,6 +250,18 @@ impl Connect {
             }
         }
         Ok(())
+    }
+}
+
+/// Names the security options that have no effect, once for all clients of a command.
+fn warn_of_ignored_options(properties: &ClientProperties) {
+    static SHOWN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+    let mut shown = SHOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    for warning in &properties.warnings {
+        if shown.insert(warning.clone()) {
+            note(&format!("warning: {warning}"));
+        }
     }
 }
 

@@ -130,7 +130,8 @@ pub fn set(properties: &mut Properties, key: &str, value: &str) {
     properties::insert(properties, key, value, Place::CommandLine);
 }
 
-fn read_pem(option: &str, path: &Path) -> Result<String, CommandError> {
+/// The text of the PEM file that `option` names.
+pub fn read_pem(option: &str, path: &Path) -> Result<String, CommandError> {
     let invalid = |reason: &dyn std::fmt::Display| {
         CommandError::usage(format!("{option} {}: {reason}", path.display()), "")
     };

@@ -3,4 +3,6 @@
 pub mod forwarding;
 mod store;
 
+#[cfg(feature = "sign-in")]
+pub use store::TokenFile;
 pub use store::{Store, valid_name};

@@ -32,6 +32,8 @@ const GROUPS: &[(&str, &[(&str, &str)])] = &[
     (
         "Access",
         &[
+            ("login", "Sign in at the identity provider of a profile"),
+            ("logout", "Forget that sign-in"),
             ("whoami", "Show your principal, ACLs and quotas"),
             ("clients", "List the connected clients"),
             ("users", "Set, delete and list SCRAM passwords"),

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 84] = [
+const COMMANDS: [&str; 86] = [
     "",
     "topics",
     "topics create",
@@ -90,6 +90,8 @@ const COMMANDS: [&str; 84] = [
     "report",
     "clients",
     "whoami",
+    "login",
+    "logout",
     "completion",
 ];
 

@@ -9,6 +9,7 @@ mod home;
 mod manifests;
 mod perf;
 mod profiles;
+mod sign_in;
 mod start;
 mod storage_format;
 mod timeouts;

@@ -36,7 +36,9 @@ async fn owners(call: &Call<'_>) -> (BTreeMap<String, Owner>, Option<String>) {
     let Some((resources, cluster)) = call.resources() else { return Default::default() };
     match resources.user_owners(cluster).await {
         Ok(owners) => {
-            (owners.into_iter().map(|(name, owner)| (format!("User:{name}"), owner)).collect(), None)
+            let principal =
+                |name: String| if name.starts_with("Group:") { name } else { format!("User:{name}") };
+            (owners.into_iter().map(|(name, owner)| (principal(name), owner)).collect(), None)
         }
         Err(failure) => (BTreeMap::new(), Some(failure)),
     }

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::{Partition, Topic};
+use client::{ConfigResource, Partition, Topic};
+use model::retention::{CleanupPolicy, Retention};
 use model::{NodeId, TopicPartition};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -15,7 +16,8 @@ use crate::snapshot::{Health, Snapshot, total};
 
 /// The most groups that a row of the list names.
 const GROUPS_NAMED_MAX: usize = 2;
-const RISKS_TIME_MAX: Duration = Duration::from_secs(2);
+/// How long a topic's page waits for its configs.
+const CONFIGS_TIME_MAX: Duration = Duration::from_secs(2);
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -132,13 +134,37 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     value["groupsFailure"] = json!(snapshot.groups_failure());
     value["ownersFailure"] = json!(owners.failure);
 
-    let risks = tokio::time::timeout(RISKS_TIME_MAX, admin::risks::for_altered(&call.client, name, &[]));
-    value["warnings"] = json!(risks.await.ok());
+    let risks = tokio::time::timeout(CONFIGS_TIME_MAX, admin::risks::for_altered(&call.client, name, &[]));
+    let retention = tokio::time::timeout(CONFIGS_TIME_MAX, retention(call, name));
+    let (risks, retention) = futures::future::join(risks, retention).await;
+    value["warnings"] = json!(risks.ok());
+    value["retention"] = json!(retention.ok().flatten());
+
     value["hasRegistry"] = json!(call.target.registry.is_some());
     value["isKubernetes"] = json!(call.resources().is_some_and(|(resources, _)| resources.is_kubernetes()));
     value["partitions"] =
         call.page(&topic.partitions, |it| partition(&snapshot, &TopicPartition::new(name, it.index), it));
     Ok(value)
+}
+
+/// What a topic keeps; `None` if its configs cannot be read.
+async fn retention(call: &Call<'_>, topic: &str) -> Option<Value> {
+    let keys = ["cleanup.policy", "retention.ms", "retention.bytes"].map(str::to_owned);
+    let resources = [ConfigResource::topic(topic)];
+    let described =
+        call.client.describe_configs(&resources, Some(&keys), /* with_documentation */ false).await;
+    let entries = described.into_iter().next()?.1.ok()?;
+
+    let value = |key: &str| entries.iter().find(|entry| entry.name == key)?.value.as_deref();
+    let number = |key: &str| value(key)?.parse::<i64>().ok();
+    let policy = CleanupPolicy::parse(value("cleanup.policy")?);
+    let mut retention = Retention::from_configs(policy, number("retention.ms")?, number("retention.bytes")?);
+    if retention.keeps_everything() {
+        retention = Retention::UNLIMITED;
+    }
+    Some(
+        json!({"ms": retention.ms, "bytes": retention.bytes, "deletes": policy.delete, "compacts": policy.compact}),
+    )
 }
 
 pub fn ids(nodes: &[NodeId]) -> Vec<i32> {

@@ -92,3 +92,20 @@ export function fill(element, ...content) {
 export function listed(items) {
   return items.flatMap((item, index) => (index > 0 ? [", ", item] : [item]));
 }
+
+/** The places between the words of a name such as `shop.order_events`. Numbers and addresses stay whole. */
+const WORD_BREAKS = /(?<=[._:/,=@])(?=\p{L})/u;
+
+/**
+ * Lets the names in an element wrap after their separators, where a browser would not. The text stays as it is.
+ * @template {Element} T
+ * @param {T} element
+ * @returns {T}
+ */
+export function breakable(element) {
+  for (const node of [...element.childNodes]) {
+    if (node instanceof Element && !node.matches(".badge, .whole, button")) breakable(node);
+    if (node instanceof Text) node.replaceWith(...node.data.split(WORD_BREAKS).flatMap((word, index) => (index > 0 ? [h("wbr"), word] : [word])));
+  }
+  return element;
+}

@@ -37,6 +37,18 @@ export function duration(value) {
   return value < 172800 ? `${Math.round(value / 3600)} h` : `${number(value / 86400)} days`;
 }
 
+/** @type {[number, string][]} */
+const UNITS = [[86400000, "day"], [3600000, "hour"], [60000, "minute"], [1000, "second"]];
+
+/**
+ * @param {number} ms
+ * @returns {string} A configured time in the largest unit that divides it, because rounding up would promise too much.
+ */
+export function exactDuration(ms) {
+  const unit = UNITS.find(([size]) => ms >= size && ms % size === 0);
+  return unit ? counted(ms / unit[0], unit[1]) : `${number(ms)} ms`;
+}
+
 /**
  * @param {number} ms Since 1970.
  * @returns {string} The local time, with milliseconds.

@@ -1,6 +1,6 @@
 // Tables. The server sorts and pages them, so that none has more than a page of rows.
 
-import { h } from "./dom.js";
+import { breakable, h } from "./dom.js";
 import { counted } from "./format.js";
 
 /** @import { Content } from "./dom.js" */
@@ -25,7 +25,8 @@ import { counted } from "./format.js";
  * @returns {HTMLElement}
  */
 export function tableRow(columns, row) {
-  return h("tr", {}, columns.map((column) => h("td", { class: column.style }, column.cell(row))));
+  const cells = columns.map((column) => h("td", { class: column.style }, column.cell(row)));
+  return h("tr", {}, cells.map((cell) => (cell.matches(".name") ? breakable(cell) : cell)));
 }
 
 /**

@@ -9,6 +9,7 @@ import { failure, notice } from "./widgets.js";
 /** @import { Content } from "./dom.js" */
 /** @typedef {Record<string, string | number | null | undefined>} Parameters */
 
+const PEEK_MS = 2000;
 const REFRESH_MS = 3000;
 
 /** A failed request. Its `kind` is the server's, or `disconnected`. */
@@ -177,6 +178,23 @@ export class View {
     if (response.ok) return value;
     if (value.kind === "login" && name !== "login" && !this.signal.aborted) this.onLoginNeeded();
     throw new Failure(value.kind, value.message);
+  }
+
+  /**
+   * Reads from another cluster, with the user's own login there. That cluster can neither delay nor fail this page.
+   * @template T
+   * @param {string} cluster
+   * @param {string} name
+   * @returns {Promise<T | null>} Null if it does not respond at once, or needs a login.
+   */
+  async peek(cluster, name) {
+    const signal = AbortSignal.any([this.signal, AbortSignal.timeout(PEEK_MS)]);
+    try {
+      const response = await fetch(`api/${name}${encode({ cluster })}`, { signal });
+      return response.ok ? await response.json() : null;
+    } catch {
+      return null;
+    }
   }
 
   /**

@@ -1,6 +1,6 @@
 // The small parts that all pages share.
 
-import { h } from "./dom.js";
+import { breakable, h } from "./dom.js";
 
 /** @import { Content } from "./dom.js" */
 /** @typedef {"good" | "warning" | "bad" | "info" | "plain"} Tone */
@@ -20,7 +20,7 @@ export const muted = (...content) => h("span", { class: "muted" }, ...content);
 export const code = (text) => h("code", {}, text);
 
 /** @type {(title: Content, ...content: Content[]) => HTMLElement} */
-export const card = (title, ...content) => h("section", { class: "card" }, h("h2", {}, title), ...content);
+export const card = (title, ...content) => h("section", { class: "card" }, breakable(h("h2", {}, title)), ...content);
 
 /** @type {(key: string, title: Content, ...content: Content[]) => HTMLDetailsElement} The key identifies it across refreshes. */
 export const fold = (key, title, ...content) =>
@@ -30,7 +30,7 @@ export const fold = (key, title, ...content) =>
 export const empty = (title, ...content) => h("div", { class: "empty" }, h("h2", {}, title), h("p", {}, ...content));
 
 /** @type {(title: Content, ...beside: Content[]) => HTMLElement} */
-export const heading = (title, ...beside) => h("div", { class: "heading" }, h("h1", {}, title), ...beside);
+export const heading = (title, ...beside) => h("div", { class: "heading" }, breakable(h("h1", {}, title)), ...beside);
 
 /** @type {(label: string, done: number, all: number) => HTMLElement} */
 export const progress = (label, done, all) =>
@@ -41,7 +41,7 @@ export const progress = (label, done, all) =>
  * @returns {HTMLElement} Figures with their labels, side by side.
  */
 export function facts(pairs) {
-  return h("dl", { class: "facts" }, pairs.map(([label, value]) => h("div", {}, h("dt", {}, label), h("dd", {}, value))));
+  return h("dl", { class: "facts" }, pairs.map(([label, value]) => h("div", {}, h("dt", {}, label), breakable(h("dd", {}, value)))));
 }
 
 /**

@@ -42,7 +42,7 @@ function shownValue({ name, value, isSensitive }) {
 export function configTable(configs, more) {
   if (configs.length === 0) return empty("No config matches", "Change the filter.");
   /** @type {(config: Config) => Content} */
-  const name = (config) => h("span", { title: config.documentation }, config.name.split(/(?<=\.)/).map((part) => [part, h("wbr")]));
+  const name = (config) => h("span", { title: config.documentation }, config.name);
   return table([{ title: "Config", style: "name", cell: name }, { title: "Value", style: "name", cell: shownValue }, ...more], configs);
 }
 

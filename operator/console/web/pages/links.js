@@ -1,4 +1,5 @@
-// Mirror links, with their lag and problems. The target has the workers' report; the source has only the resource.
+// Mirror links, with their lag and problems. The target has the workers' report; the source has only the resource,
+// and borrows that report where no operator writes a status.
 
 import { h } from "../lib/dom.js";
 import { counted, duration, number, time, UNKNOWN } from "../lib/format.js";
@@ -32,7 +33,7 @@ import { badge, card, code, empty, facts, fold, heading, muted, notice, ownerNam
  */
 /** @typedef {{name: string, key?: string}} Side */
 /** @typedef {{source: Side, target: Side, isTarget: boolean, mode: string, state: string, desiredState: string | null, ready: {status: string, message: string} | null}} Resource */
-/** @typedef {{owner: Owner, report?: (Report & Figures) | null, resource?: (Resource & Figures) | null, failure?: Refusal | null}} Link */
+/** @typedef {{owner: Owner, report?: (Report & Figures) | null, resource?: (Resource & Figures) | null, failure?: Refusal | null, isBorrowed?: boolean}} Link */
 /** @typedef {{links: Link[], resourcesFailure: string | null, mayBeHidden: boolean}} Links */
 
 /** @type {Record<string, Tone>} */
@@ -110,6 +111,8 @@ function details(view, { promotion, sourceUse, recopy, topics, warnings }) {
  */
 function linkBadge(report, resource) {
   if (report && !report.isHealthy) return badge("bad", report.hasWorkers ? "Has problems" : "No worker");
+  // A source has no report of its own, so it is no fault that the state is unknown there.
+  if (resource?.state === "Unknown" && !resource.isTarget) return badge("plain", "Unknown");
   if (resource?.state !== "Mirroring") return stateBadge(resource?.state ?? (report ? null : "Unknown"));
   if (report) return stateBadge(report.hasEnded ? "Ended" : resource.state);
   return resource.ready?.status === "True" && resource.problems.length === 0 ? stateBadge(resource.state) : badge("bad", "Not ready");
@@ -120,7 +123,7 @@ function linkBadge(report, resource) {
  * @param {Link} link
  * @returns {Content}
  */
-function linkCard(view, { owner, report, resource, failure }) {
+function linkCard(view, { owner, report, resource, failure, isBorrowed }) {
   const figures = report ?? resource;
   const isMeasured = report ? report.isLagCurrent : resource?.state !== "Unknown" && resource?.ready?.status === "True";
   const isStale = report && !report.hasWorkers && !report.isHealthy;
@@ -143,9 +146,32 @@ function linkCard(view, { owner, report, resource, failure }) {
     figures?.problems.map(problemNotice("bad")),
     unlisted > 0 && muted(`${unlisted} more problems are not listed.`),
     figures && foldedWarnings(owner, figures.warnings),
-    report && details(view, report),
-    resource && !resource.isTarget && h("p", {}, muted("Each topic's lag, and the workers' problems, are on the target: "), sideLink(resource.target)),
+    report && !isBorrowed && details(view, report),
+    resource && !resource.isTarget && h("p", {}, muted("Each topic's lag, and more details, are on the target: "), sideLink(resource.target)),
   );
+}
+
+/**
+ * @param {View} view
+ * @returns {Promise<Links>} The cluster's links. One whose state is unknown here has its target's report, if the user may see it.
+ */
+async function loadLinks(view) {
+  /** @type {Links} */
+  const own = await view.call("links", view.query);
+  /** @type {Map<string, Promise<Links | null>>} */
+  const targets = new Map();
+
+  /** @type {(link: Link) => Promise<Link>} */
+  const withReport = async (link) => {
+    const target = link.resource?.target.key;
+    if (!target || link.resource?.state !== "Unknown" || link.resource.isTarget) return link;
+
+    if (!targets.has(target)) targets.set(target, view.peek(target, "links"));
+    const there = (await targets.get(target))?.links.find(({ owner }) => ownerName(owner) === ownerName(link.owner));
+    if (!there?.report || !there.resource) return link;
+    return { ...there, resource: { ...there.resource, isTarget: false }, isBorrowed: true };
+  };
+  return { ...own, links: await Promise.all(own.links.map(withReport)) };
 }
 
 /**
@@ -163,5 +189,5 @@ export function linksPage(view) {
       links.length > 0 ? links.map((link) => linkCard(view, link)) : none,
     ];
   };
-  return [heading("Mirror links"), view.live(() => view.call("links", view.query), render)];
+  return [heading("Mirror links"), view.live(() => loadLinks(view), render)];
 }

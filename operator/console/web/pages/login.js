@@ -2,18 +2,25 @@
 
 import { fill, h } from "../lib/dom.js";
 import { field, form, select, submit } from "../lib/forms.js";
+import { startSignIn } from "./sign-in.js";
 
 /** @import { View } from "../lib/view.js" */
 /** @typedef {{fields: HTMLElement[], values: () => Promise<object>}} Method */
 
 /** @type {Record<string, string>} */
-const LABELS = { password: "User name and password", token: "OAuth access token", certificate: "Client certificate" };
+const LABELS = {
+  signIn: "Single sign-on",
+  password: "User name and password",
+  token: "OAuth access token",
+  certificate: "Client certificate",
+};
 
 /**
  * @param {string} method
  * @returns {Method}
  */
 function inputs(method) {
+  if (method === "signIn") return { fields: [], values: async () => ({}) };
   if (method === "password") {
     const user = h("input", { required: true, autofocus: true, autocomplete: "username", autocapitalize: "off" });
     const password = h("input", { required: true, type: "password", autocomplete: "current-password" });
@@ -39,22 +46,23 @@ function inputs(method) {
 export function loginPage(view, methods, onSuccess) {
   const choice = select(methods.map((method) => [method, LABELS[method] ?? method]));
   let method = inputs(choice.value);
-  const fields = h("div", { class: "stack" }, method.fields);
-  choice.addEventListener("change", () => {
+  const explanation = h("p", { class: "muted" });
+  const fields = h("div", { class: "stack" });
+  const show = () => {
+    const isSignIn = choice.value === "signIn";
+    const source = isSignIn ? "Sign in at your identity provider." : "Use the credentials of a Kafka user.";
     method = inputs(choice.value);
-    fill(fields, method.fields);
-  });
+    fill(explanation, `${source} The console then has your permissions, and no others.`);
+    fill(fields, method.fields, submit(isSignIn ? "Sign in" : "Log in"));
+  };
+  choice.addEventListener("change", show);
+  show();
+
   const logIn = async () => {
+    if (choice.value === "signIn") return startSignIn(view);
     await view.call("login", {}, { method: choice.value, ...(await method.values()) });
     onSuccess();
   };
-  return form(
-    "card stack login",
-    logIn,
-    h("h1", {}, `Log in to ${view.cluster}`),
-    h("p", { class: "muted" }, "Use the credentials of a Kafka user. The console then has that user's rights, and no others."),
-    methods.length > 1 && field("Log in with", choice),
-    fields,
-    submit("Log in"),
-  );
+  const title = h("h1", {}, `Log in to ${view.cluster}`);
+  return form("card stack login", logIn, title, explanation, methods.length > 1 && field("Log in with", choice), fields);
 }

@@ -1,7 +1,7 @@
 // One topic: its figures, and its tabs.
 
 import { h, listed } from "../lib/dom.js";
-import { bytes, duration, number, short, UNKNOWN } from "../lib/format.js";
+import { bytes, duration, exactDuration, number, short, UNKNOWN } from "../lib/format.js";
 import { pagedTable, table } from "../lib/tables.js";
 import { badge, empty, facts, heading, healthBadge, missingGroups, muted, notice, ownerName, riskNotices, tabs } from "../lib/widgets.js";
 import { aclList } from "./access.js";
@@ -48,7 +48,8 @@ import { recordsTab } from "./records.js";
  */
 /** @typedef {{partitions: Page<Partition>, groups: [string, Figure][], hasRegistry: boolean, isKubernetes: boolean}} Details */
 /** @typedef {{groupsFailure: string | null, ownersFailure: string | null, warnings: string[] | null}} Caveats */
-/** @typedef {Summary & Details & Caveats} Topic */
+/** @typedef {{ms: Figure, bytes: Figure, deletes: boolean, compacts: boolean}} Retention Without a limit, its figure is null. */
+/** @typedef {Summary & Details & Caveats & {retention: Retention | null}} Topic */
 
 /** @type {[string, (tiered: Tiered) => string][]} */
 const TIERED = [
@@ -114,6 +115,23 @@ const TABS = {
 };
 
 /**
+ * @param {Retention | null} retention It is unknown to a user who may not describe the topic's configs.
+ * @returns {[string, Content][]}
+ */
+function retentionFacts(retention) {
+  if (!retention) return [["Retention", UNKNOWN], ["Cleanup policy", UNKNOWN]];
+
+  const age = typeof retention.ms === "number" && exactDuration(retention.ms);
+  const size = typeof retention.bytes === "number" && `${bytes(retention.bytes)} per partition`;
+  const withoutLimits = retention.compacts ? "Latest value of each key" : "Unlimited";
+  const policies = [retention.compacts && "compact", retention.deletes && "delete"];
+  return [
+    ["Retention", [age, size].filter(Boolean).join(" or ") || withoutLimits],
+    ["Cleanup policy", policies.filter(Boolean).join(", ") || "none"],
+  ];
+}
+
+/**
  * @param {View} view
  * @param {Topic} topic
  * @returns {Content}
@@ -127,6 +145,7 @@ function summary(view, { owner, tiered, ...topic }) {
     ["Health", healthBadge(topic.health)],
     ["Partitions", number(topic.partitionCount)],
     ["Replicas", topic.replicas],
+    ...retentionFacts(topic.retention),
     ["Offsets", number(topic.records)],
     [tiered ? "Local size" : "Size", bytes(topic.bytes)],
     ...remote,

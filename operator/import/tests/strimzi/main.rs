@@ -3,6 +3,7 @@
 mod connect;
 mod defaults;
 mod notes;
+mod oauth;
 mod selectors;
 mod service_accounts;
 mod successor;

@@ -103,9 +103,13 @@ pub fn topic(topic: &TopicAt, spec: &Value) -> Value {
 }
 
 pub fn user(name: &str, spec: &Value) -> Value {
-    let login =
-        json!({"cluster": Site::Main.name(), "userName": name, "authentication": {"type": "scram-sha-512"}});
-    manifest(USER, name, patched(login, spec))
+    let mut principal = json!({"cluster": Site::Main.name(), "userName": name});
+    if name == super::site::USER_GROUP {
+        principal["principalType"] = json!("Group");
+    } else {
+        principal["authentication"] = json!({"type": "scram-sha-512"});
+    }
+    manifest(USER, name, patched(principal, spec))
 }
 
 pub fn link(name: &str, source: Site, target: Site, configs: &Value) -> Value {

@@ -206,3 +206,31 @@ pub async fn try_login(
     }
     Ok(Some(readable))
 }
+
+/// The topics that one broker lets a user without ACLs read: as a member of `group`, and outside it.
+///
+/// The simulator has no identity provider, so the broker is asked as the schema registry asks it.
+pub async fn readable_by_group(
+    client: &Client<SimEnv>,
+    group: &str,
+    topics: &BTreeSet<String>,
+) -> Result<[BTreeSet<String>; 2], ClientError> {
+    let broker = client.any_broker().await?;
+    let readable_with = async |groups| {
+        let request = wire::DescribeAccessRequest {
+            principal: Some("User:member".to_owned()),
+            groups,
+            topics: topics.iter().cloned().collect(),
+            ..Default::default()
+        };
+        let response = broker.request(&request, Duration::from_secs(5)).await?;
+        assert_eq!(response.topic_operations.len(), topics.len(), "{:?}", response.error_message);
+
+        let may_read = |operations: i32| operations & 1 << security::acl::Operation::Read.code() != 0;
+        let described = request.topics.into_iter().zip(response.topic_operations);
+        Ok::<_, ClientError>(
+            described.filter(|(_, operations)| may_read(*operations)).map(|(topic, _)| topic).collect(),
+        )
+    };
+    Ok([readable_with(vec![group.to_owned()]).await?, readable_with(Vec::new()).await?])
+}

@@ -7,6 +7,10 @@ pub const TOPICS: [&str; 3] = [PROTECTED_TOPIC, "orders", "events"];
 /// The topic that a policy with `allowDeletion: false` may cover.
 pub const PROTECTED_TOPIC: &str = "payments";
 pub const USERS: [&str; 2] = ["alice", "bob"];
+/// A group of an identity provider.
+pub const USER_GROUP: &str = "oncall";
+/// The names that a `KafkaUser` can have.
+pub const PRINCIPALS: [&str; 3] = [USERS[0], USERS[1], USER_GROUP];
 
 /// A Kafka cluster. It keeps its name when it is lost and built again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -15,7 +15,7 @@ use sim::Rng;
 use super::ledger::{Key, Millis, SECOND};
 use super::manifests::{self, Resource};
 use super::scale::{LONG_RETENTION, RETENTIONS, SHORT_RETENTION, UNLIMITED};
-use super::site::{PROTECTED_TOPIC, Site, TOPICS, TopicAt, USERS};
+use super::site::{PRINCIPALS, PROTECTED_TOPIC, Site, TOPICS, TopicAt, USERS};
 use crate::store::Omission;
 
 /// How many steps are drawn. Most of them are passed over or never reached.
@@ -200,7 +200,9 @@ const KINDS: &[Kind] = &[
     (Theme::Users, 3, |draw| {
         Action::Patch(draw.user(), json!({"spec": {"authorization": draw.authorization()}}))
     }),
-    (Theme::Users, 2, |draw| Action::Patch(draw.user(), manifests::new_password(draw.rng.below(1000)))),
+    (Theme::Users, 2, |draw| {
+        Action::Patch(Resource::User(draw.choose(&USERS)), manifests::new_password(draw.rng.below(1000)))
+    }),
     (Theme::Users, 3, |_| Action::Patch(Resource::Cluster(Site::Main), manifests::secret_backup())),
     (Theme::Users, 4, |draw| Action::Prune(draw.user())),
     (Theme::Users, 1, |draw| Action::Rename(draw.user())),
@@ -340,7 +342,7 @@ impl Draw {
     }
 
     fn user(&mut self) -> Resource {
-        Resource::User(self.choose(&USERS))
+        Resource::User(self.choose(&PRINCIPALS))
     }
 
     fn any_resource(&mut self) -> Resource {

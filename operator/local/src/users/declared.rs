@@ -76,8 +76,7 @@ pub(crate) fn declared(
                 format!("there is a second KafkaUser '{}': rename one", resource.name),
             )
         } else if !principals.insert(resource.principal_name()) {
-            let message =
-                format!("another KafkaUser has the principal User:{}: rename one", resource.principal_name());
+            let message = format!("another KafkaUser has the principal {}: rename one", resource.principal());
             place.error_at(resource.name_field(), message)
         } else if let Some(source) = resource.spec.password_ref().filter(|_| user.password_secret.is_none()) {
             let message = format!(

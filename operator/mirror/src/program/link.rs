@@ -6,8 +6,10 @@ use api::ManifestFile;
 use api::kafka_mirror_link::LinkAuthenticationType;
 use api::mirror_worker::{Endpoint, EndpointAuthentication, WorkerConfig};
 use client::{Client, Sasl};
-use credentials::{ClientProperties, KerberosSettings, ReloadingTls, TlsSettings};
+use credentials::{AwsSettings, ClientProperties, KerberosSettings, ReloadingTls, TlsSettings};
 use env::machine::{ClientAuth, Machine};
+use security::Secret;
+use security::aws::Keys;
 use security::kerberos::{Keytab, PrincipalName};
 use security::scram::ScramMechanism;
 
@@ -96,7 +98,12 @@ impl Loader<'_> {
         let bytes = self.files.read(&path, files::small_file)?;
         let in_file = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
         let properties = model::properties::parse(&bytes).map_err(|error| in_file(&error))?;
-        ClientProperties::read(&properties).map_err(|error| in_file(&error))
+        let client = ClientProperties::read(&properties).map_err(|error| in_file(&error))?;
+
+        for warning in &client.warnings {
+            tracing::warn!(file = %path.display(), "{warning}");
+        }
+        Ok(client)
     }
 
     fn tls_settings(&self, endpoint: &Endpoint) -> Result<Option<TlsSettings>, FieldError> {
@@ -132,6 +139,9 @@ impl Loader<'_> {
         if let Some(file) = &login.keytab_file {
             return self.kerberos(login, file).map(Some);
         }
+        if login.kind == LinkAuthenticationType::AwsIam {
+            return self.aws(login).map(Some);
+        }
         let (Some(user), Some(file)) = (login.username.clone(), &login.password_file) else {
             return Ok(None);
         };
@@ -143,15 +153,7 @@ impl Loader<'_> {
             ));
         }
 
-        let path = self.dir.join(file);
-        let password = self
-            .files
-            .read(&path, files::small_file)
-            .and_then(|bytes| {
-                credentials::password_in(&bytes).map_err(|reason| format!("{}: {reason}", path.display()))
-            })
-            .map_err(|error| ("authentication.passwordFile", error))?;
-
+        let password = self.password("authentication.passwordFile", file)?;
         Ok(match login.kind {
             LinkAuthenticationType::ScramSha512 => {
                 Some(Sasl::Scram { mechanism: ScramMechanism::Sha512, user, password })
@@ -160,8 +162,35 @@ impl Loader<'_> {
                 Some(Sasl::Scram { mechanism: ScramMechanism::Sha256, user, password })
             }
             LinkAuthenticationType::Plain => Some(Sasl::Plain { user, password }),
-            LinkAuthenticationType::Tls | LinkAuthenticationType::Kerberos => None,
+            LinkAuthenticationType::Tls
+            | LinkAuthenticationType::Kerberos
+            | LinkAuthenticationType::AwsIam => None,
         })
+    }
+
+    /// The one line in `file`, which `field` names.
+    fn password(&mut self, field: &'static str, file: &str) -> Result<Secret, FieldError> {
+        let path = self.dir.join(file);
+        let bytes = self.files.read(&path, files::small_file).map_err(|error| (field, error))?;
+        credentials::password_in(&bytes).map_err(|reason| (field, format!("{}: {reason}", path.display())))
+    }
+
+    fn aws(&mut self, login: &EndpointAuthentication) -> Result<Sasl, FieldError> {
+        let mut read = |field: &'static str, file: &Option<String>| {
+            file.as_deref().map(|file| self.password(field, file)).transpose()
+        };
+        let id = read("authentication.accessKeyIdFile", &login.access_key_id_file)?;
+        let secret = read("authentication.secretAccessKeyFile", &login.secret_access_key_file)?;
+        let session_token = read("authentication.sessionTokenFile", &login.session_token_file)?;
+
+        // The file's validation requires the first two.
+        let keys = Keys {
+            access_key_id: id.unwrap_or_default().expose().to_owned(),
+            secret_access_key: secret.unwrap_or_default(),
+            session_token,
+        };
+        let settings = AwsSettings { keys, region: login.region.clone(), role_arn: login.role_arn.clone() };
+        settings.into_login().map_err(|error| ("authentication.region", error))
     }
 
     fn kerberos(&mut self, login: &EndpointAuthentication, file: &str) -> Result<Sasl, FieldError> {

@@ -51,7 +51,8 @@ pub fn users<'a>(stored: &StoredAccess, resources: impl Iterator<Item = &'a Mana
     }
 }
 
-/// The name of an ACL's principal, if that is a user.
+/// The name of an ACL's principal as [`ManagedUser::principal_name`] has it, if that is a user or a group.
 pub fn user_of(acl: &Acl) -> Option<&str> {
-    acl.principal.strip_prefix("User:")
+    let principal = acl.principal.as_str();
+    principal.strip_prefix("User:").or(principal.starts_with("Group:").then_some(principal))
 }

@@ -25,7 +25,7 @@ pub use account::{Account, Changes, ITERATIONS};
 pub use cluster::{ClusterFacts, UserListener, UserRegistry};
 pub use limits::UserCounts;
 pub use plan::{Facts, Plan};
-pub use resource::{FINALIZER, ManagedUser, RENEW_CREDENTIALS};
+pub use resource::{FINALIZER, ManagedUser, RENEW_CREDENTIALS, typed_principal};
 pub use saved::SavedCredentials;
 pub use seal::SealKey;
 pub use secret::{jaas_config, properties};

@@ -5,12 +5,13 @@ use std::time::Duration;
 use api::KafkaExternalClusterSpec;
 use api::kafka_mirror_link::{LinkAuthentication, LinkAuthenticationType};
 use client::{Client, ClientConfig, ClientError, Sasl};
-use credentials::{KerberosSettings, KeytabSource, ReloadingTls, TlsSettings};
+use credentials::{AwsSettings, KerberosSettings, KeytabSource, ReloadingTls, TlsSettings};
 use env::Env;
 use env::machine::ClientAuth;
 use plan::Reason;
 use plan::kinds::external_clusters::{LiveCluster, SecretValues};
 use plan::objects::verdict::Verdict;
+use security::aws::Keys;
 use security::kerberos::Keytab;
 use security::scram::ScramMechanism;
 
@@ -120,6 +121,7 @@ fn sasl(login: &LinkAuthentication, values: &SecretValues) -> Result<Option<Sasl
                 .map(Some)
                 .map_err(|reason| format!("spec.authentication: {reason}"));
         }
+        LinkAuthenticationType::AwsIam => return aws(login, values).map(Some),
         LinkAuthenticationType::ScramSha512 => Some(ScramMechanism::Sha512),
         LinkAuthenticationType::ScramSha256 => Some(ScramMechanism::Sha256),
         LinkAuthenticationType::Plain => None,
@@ -144,4 +146,52 @@ fn kerberos(login: &LinkAuthentication, values: &SecretValues) -> Result<Sasl, S
         service_kdcs: login.service_kdcs.clone().unwrap_or_default(),
     };
     settings.into_login()
+}
+
+/// Only the keys in the resource's Secrets sign. The operator's own AWS identity would be every tenant's.
+fn aws(login: &LinkAuthentication, values: &SecretValues) -> Result<Sasl, String> {
+    let session_token = login.session_token.as_ref().map(|_| password(values, "authentication.sessionToken"));
+    let keys = Keys {
+        access_key_id: password(values, "authentication.accessKeyId")?.expose().to_owned(),
+        secret_access_key: password(values, "authentication.secretAccessKey")?,
+        session_token: session_token.transpose()?,
+    };
+
+    let settings = AwsSettings { keys, region: login.region.clone(), role_arn: login.role_arn.clone() };
+    settings.into_login().map_err(|reason| format!("spec.authentication: {reason}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use plan::objects::labels::CREDENTIALS_LABEL;
+    use plan::objects::secret::Secret;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_keys_in_the_secret_sign_the_login_to_msk() {
+        let spec: KafkaExternalClusterSpec = serde_json::from_value(json!({
+            "bootstrapServers": "kafka:9098",
+            "authentication": {
+                "type": "aws-iam",
+                "accessKeyId": {"name": "aws", "key": "id"},
+                "secretAccessKey": {"name": "aws", "key": "secret"},
+                "region": "eu-west-1",
+            },
+        }))
+        .unwrap();
+        let mut secret = Secret::default();
+        secret.labels.insert(CREDENTIALS_LABEL.to_owned(), "true".to_owned());
+        secret.data.insert("id".to_owned(), b"TENANT\n".to_vec());
+        secret.data.insert("secret".to_owned(), b"s".to_vec());
+        let values =
+            SecretValues::read(&spec, &[("aws".to_owned(), secret)].into(), &Default::default()).unwrap();
+
+        let Ok(Some(Sasl::AwsIam(signer))) = sasl(spec.authentication.as_ref().unwrap(), &values) else {
+            panic!()
+        };
+        let message = futures::executor::block_on(signer.sign("kafka")).unwrap();
+        assert!(message.expose().contains(r#""TENANT/"#) && message.expose().contains("/eu-west-1/"));
+    }
 }

@@ -31,9 +31,9 @@ pub(super) async fn delete<E: Env>(batch: &Batch<'_, E>, mut resources: Vec<Arc<
 
 async fn delete_one<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>) -> Report {
     let user = &resource.object;
-    let name = user.principal_name();
+    let principal = user.principal();
     let client = batch.client.on_behalf_of(&resource.attribution());
-    let (remaining, mut report) = match accounts::delete(&client, &name, &user.status.managed).await {
+    let (remaining, mut report) = match accounts::delete(&client, &principal, &user.status.managed).await {
         Ok(remaining) => {
             let report = deleted(batch, Arc::clone(&resource), remaining.is_empty());
             (remaining, report)
@@ -48,11 +48,11 @@ async fn delete_one<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>) -> Re
 /// The report of a user of which nothing is left in Kafka, or only ACLs that no authorizer reads.
 fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: bool) -> Report {
     let user = &resource.object;
-    let name = user.principal_name();
+    let principal = user.principal();
     let denial = user.denial(&batch.cluster.grants).filter(|_| !user.is_deleting);
     if is_complete {
-        tracing::info!(%resource, principal = name, "deleted a user's credentials, ACLs and quotas");
-        let note = format!("deleted the credentials, ACLs and quotas that this resource had for User:{name}");
+        tracing::info!(%resource, principal = user.principal_name(), "deleted a user's credentials, ACLs and quotas");
+        let note = format!("deleted the credentials, ACLs and quotas that this resource had for {principal}");
         let event =
             denial.is_some().then_some(ResourceEvent { is_warning: true, reason: Reason::Revoked, note });
         return Report { verdict: denial, event, ..Report::released(resource) };
@@ -67,7 +67,7 @@ fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: b
     }
 
     let note = format!(
-        "the ACLs of User:{name} cannot be deleted while authorization is off: delete them with 'ottla acls' if you \
+        "the ACLs of {principal} cannot be deleted while authorization is off: delete them with 'ottla acls' if you \
          turn it on again"
     );
     Report {

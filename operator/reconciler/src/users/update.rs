@@ -112,15 +112,18 @@ impl<E: Env> Shared<'_, E> {
             return Ok(Report { verdict, ..Report::unchanged(resource, Requeue::Blocked) });
         }
 
-        let name = user.principal_name();
-        let account =
-            match self.catalog.partial_account(client, &name, &user.required_parts(&cluster.grants)).await {
-                Ok(account) => account,
-                Err(error) if user.is_ready() && !error.is_refusal() => {
-                    return Ok(Report::unchanged(resource, Requeue::Failed));
-                }
-                Err(error) => return Ok(kafka_failed(self.batch, resource, &error)),
-            };
+        let principal = user.principal();
+        let account = match self
+            .catalog
+            .partial_account(client, &principal, &user.required_parts(&cluster.grants))
+            .await
+        {
+            Ok(account) => account,
+            Err(error) if user.is_ready() && !error.is_refusal() => {
+                return Ok(Report::unchanged(resource, Requeue::Failed));
+            }
+            Err(error) => return Ok(kafka_failed(self.batch, resource, &error)),
+        };
         let read = futures::try_join!(
             secrets::own(context, &resource),
             secrets::password(context, &self.secret_rules, &resource)
@@ -209,10 +212,10 @@ impl<E: Env> Shared<'_, E> {
             }
         }
 
-        let name = resource.object.principal_name();
+        let principal = resource.object.principal();
         let password = plan.secret.as_ref().and_then(Secret::password);
         let client = &client.on_behalf_of(&resource.attribution());
-        if let Err(error) = accounts::apply(client, &name, &plan.changes, password).await {
+        if let Err(error) = accounts::apply(client, &principal, &plan.changes, password).await {
             return Ok(Report { observed: Some(plan.claim), ..kafka_failed(self.batch, resource, &error) });
         }
         if plan.event.as_ref().is_some_and(|event| event.reason == Reason::Drift) {

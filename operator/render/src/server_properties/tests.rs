@@ -241,6 +241,27 @@ fn a_minimum_tls_version_and_an_unverified_audience() {
 }
 
 #[test]
+fn the_checks_of_claims_need_a_node_that_knows_them() {
+    let manifests = include_str!("../../../../e2e/data/valid/groups.yaml");
+    let (spec, facts) = sample(manifests.split("---").next().unwrap());
+    let text = server_properties(&spec, &facts).unwrap();
+
+    assert_eq!(spec.version, 8);
+    for line in [
+        r#"groups.claim=["https://example.com/claims","groups"]"#,
+        "token.type=Bearer",
+        "sub.fallback.claim.name=client_id",
+        "sub.fallback.prefix=client-",
+        "required.claims=[{",
+    ] {
+        assert!(
+            text.contains(&format!("listener.name.oauth.ottla.sasl.oauthbearer.{line}")),
+            "{line}: {text}"
+        );
+    }
+}
+
+#[test]
 fn listeners_without_the_newer_fields_keep_their_node_spec() {
     let json = secured().0.to_json();
     let oauth = r#""oauth":{"tls":true,"authentication":"oauth","oauth":{"jwksUrl":"https://id.example.com:8443/realms/main/certs?v=1","issuer":"https://id.example.com/realms/main","audience":"kafka","userNameClaim":"preferred_username","hasCa":true}}"#;

@@ -69,8 +69,8 @@ pub fn user_stalls(user: &ManagedUser, grants: &Grants, cluster: &ClusterFacts) 
 /// The ACLs that the operator keeps for an existing user. Without its cluster, all rules count as granted.
 pub(crate) fn granted_acls(user: &ManagedUser, cluster: Option<&Cluster<'_>>) -> BTreeSet<Acl> {
     let mut owner = user.clone();
-    owner.spec.user_name = Some(user.principal_name());
-    owner.status.username = Some(user.principal_name());
+    owner.spec.user_name = Some(user.principal().name().to_owned());
+    owner.status = user.claim();
     owner.spec.authentication = None;
 
     let no_grants = Grants::default();

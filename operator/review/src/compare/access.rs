@@ -96,7 +96,7 @@ fn add_authorization(fleets: Fleets<'_>, clusters: Pair<&OwnCluster<'_>>, lines:
     } else if enforces.new && !enforces.old {
         let users = fleets.new.members(&clusters.new.entry.id, Kind::User).filter_map(Entry::user);
         let without_acls = users
-            .filter(|user| granted_acls(user, Some(clusters.new)).is_empty())
+            .filter(|user| !user.spec.is_group() && granted_acls(user, Some(clusters.new)).is_empty())
             .map(|user| user.principal_name());
         let locked_out =
             without_acls.filter(|name| !clusters.new.grants.super_users.contains(name)).collect();

@@ -11,9 +11,9 @@ use security::{Principal, Requester};
 use super::Pair;
 use crate::Reason;
 
-/// The reason and the message of each line. `user` is the name of the ACLs' principal.
-pub(crate) fn changes(user: &str, acls: Pair<&BTreeSet<Acl>>) -> Vec<(Reason, String)> {
-    let requester = Requester::new(Principal::user(user), Ipv4Addr::LOCALHOST.into());
+/// The reason and the message of each line.
+pub(crate) fn changes(principal: Principal, acls: Pair<&BTreeSet<Acl>>) -> Vec<(Reason, String)> {
+    let requester = Requester::new(principal, Ipv4Addr::LOCALHOST.into());
     let mut before = Allowed::new(acls.old);
     let mut after = Allowed::new(acls.new);
     let narrow = NarrowAcls::new(acls.old);

@@ -231,6 +231,25 @@ const CLUSTER: &[Rule] = &[
         "clients need tokens for the audience that applies now",
     ),
     rule(
+        &["listeners[].authentication.signIn"],
+        Removed,
+        AuthenticationChanged,
+        "people may no longer be able to sign in to the console",
+    ),
+    plain(&["listeners[].authentication.signIn"]),
+    rule(
+        &["listeners[].authentication.groupsClaim"],
+        Always,
+        AuthorizationChanged,
+        "clients may gain or lose the permissions and the denials of groups",
+    ),
+    rule(
+        &["listeners[].authentication.tokenType", "listeners[].authentication.requiredClaims"],
+        Always,
+        AuthenticationChanged,
+        "the listener accepts other tokens than before",
+    ),
+    rule(
         &[
             "listeners[].tls",
             "listeners[].minTlsVersion",
@@ -643,7 +662,7 @@ const USER: &[Rule] = &[
         "authorization.acls",
         "authorization.type",
     ]),
-    plain(&["quotas", "template", "userName"]),
+    plain(&["principalType", "quotas", "template", "userName"]),
 ];
 
 const GROUP: &[Rule] = &[

@@ -117,7 +117,7 @@ fn add_kept_parts(users: Pair<&ManagedUser>, lines: &mut Lines<'_>) {
 }
 
 fn add_acl_changes(user: &ManagedUser, acls: &Pair<BTreeSet<Acl>>, lines: &mut Lines<'_>) {
-    for (reason, message) in acls::changes(&user.principal_name(), acls.as_ref()) {
+    for (reason, message) in acls::changes(user.principal(), acls.as_ref()) {
         lines.add(reason, ACLS, message);
     }
 }

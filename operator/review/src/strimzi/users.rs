@@ -233,7 +233,9 @@ fn add_password_change(users: Pair<Resource<'_>>, sides: Pair<&Side<'_>>, lines:
 }
 
 fn add_acl_changes(rules: &Pair<Rules>, lines: &mut Lines<'_>) {
-    for (reason, message) in acls::changes(OWNER, rules.as_ref().map(|rules| &rules.acls)) {
+    for (reason, message) in
+        acls::changes(security::Principal::user(OWNER), rules.as_ref().map(|rules| &rules.acls))
+    {
         lines.add(reason, ACLS, message);
     }
 }

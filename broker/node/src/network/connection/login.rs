@@ -21,6 +21,10 @@ use super::session::{ActiveLogin, Admission, Session};
 use crate::config::ListenerSecurity;
 use crate::network::{SocketServer, dispatch};
 
+/// How long a login waits for a signing key that its token names. Fetches are a second apart, so two are left for the
+/// provider's response.
+const SIGNING_KEY_WAIT_MAX: Duration = Duration::from_secs(3);
+
 /// How far a login has come.
 pub(super) enum Stage {
     AwaitsHandshake {
@@ -34,16 +38,19 @@ pub(super) enum Stage {
     Failed,
 }
 
-/// A failed login.
-struct FailedLogin {
-    failure: LoginError,
-    /// Clients give up after an error, and try again after a closed connection.
-    is_retriable: bool,
+/// Why a client's token gets no token in response.
+enum Interruption {
+    /// The client gets an error, after which it gives up.
+    Refused(LoginError),
+    /// The connection is closed, after which the client tries again.
+    Retriable(LoginError),
+    /// The provider may have rotated its keys. A refusal would stop many clients for good, so the token waits.
+    UnknownKey,
 }
 
-impl From<LoginError> for FailedLogin {
+impl From<LoginError> for Interruption {
     fn from(failure: LoginError) -> Self {
-        Self { failure, is_retriable: false }
+        Self::Refused(failure)
     }
 }
 
@@ -53,6 +60,18 @@ fn decode<R: Request>(head: &RequestHead, mut body: Decoder) -> Result<R, String
 
 fn encode<R: Request, E: Env>(head: &RequestHead, response: &R::Response) -> EncodedResponse<E> {
     dispatch::encode::<R, E>(head.api_version, head.correlation_id, response, &[]).unwrap_or_default()
+}
+
+/// Asks for the signing keys, and puts `frame` off until they are fetched.
+fn defer<E: Env>(server: &SocketServer<E>, security: &ListenerSecurity, frame: Bytes) -> Admission<E> {
+    let env = server.node.env.clone();
+    let request = security.request_signing_keys();
+    let mut fetches = security.key_fetches.subscribe();
+    let wait = async move {
+        let fetched = async { fetches.wait_for(|fetches| fetches.served >= request).await.is_ok() };
+        env::timeout(&env, SIGNING_KEY_WAIT_MAX, fetched).await;
+    };
+    Admission::Defer(frame, Box::pin(wait))
 }
 
 impl Session {
@@ -66,6 +85,7 @@ impl Session {
         self.stage = Some(Stage::Failed);
         if matches!(stage, Stage::AwaitsHandshake { .. }) {
             self.credentials_version = server.credentials.version();
+            self.has_awaited_keys = false;
         }
 
         let admission = self.next_step(server, stage, frame).unwrap_or_else(Admission::Close);
@@ -90,7 +110,10 @@ impl Session {
                 Ok((token, _)) => Admission::Respond(vec![Part::Bytes(
                     [&(token.len() as u32).to_be_bytes(), &token[..]].concat().into(),
                 )]),
-                Err(FailedLogin { failure, .. }) => Admission::Fail(Vec::new(), failure.reason),
+                Err(Interruption::Refused(failure) | Interruption::Retriable(failure)) => {
+                    Admission::Fail(Vec::new(), failure.reason)
+                }
+                Err(Interruption::UnknownKey) => defer(server, &security, frame),
             });
         }
 
@@ -131,10 +154,9 @@ impl Session {
                                 ..Default::default()
                             }))
                         }
-                        Err(FailedLogin { failure, is_retriable: true }) => {
-                            Admission::Fail(Vec::new(), failure.reason)
-                        }
-                        Err(FailedLogin { failure: LoginError { message, reason }, .. }) => {
+                        Err(Interruption::UnknownKey) => defer(server, &security, frame),
+                        Err(Interruption::Retriable(failure)) => Admission::Fail(Vec::new(), failure.reason),
+                        Err(Interruption::Refused(LoginError { message, reason })) => {
                             let error_code = ErrorCode::SaslAuthenticationFailed.code();
                             Admission::Fail(
                                 respond(SaslAuthenticateResponse {
@@ -202,7 +224,7 @@ impl Session {
         mut exchange: ServerExchange,
         is_bare: bool,
         token: &[u8],
-    ) -> Result<(Vec<u8>, Option<Duration>), FailedLogin> {
+    ) -> Result<(Vec<u8>, Option<Duration>), Interruption> {
         let step = exchange.step(
             token,
             &mut ServerContext {
@@ -220,13 +242,18 @@ impl Session {
         );
 
         self.attempt.observe(&exchange);
+        if matches!(step, ServerStep::UnknownKey(_)) && !self.has_awaited_keys {
+            self.has_awaited_keys = true;
+            // OAUTHBEARER has a single step, so a new exchange can take the same token.
+            let exchange = ServerExchange::new(exchange.mechanism());
+            self.stage = Some(Stage::AwaitsToken { exchange, is_bare });
+            return Err(Interruption::UnknownKey);
+        }
+
         if let Some(failure) = exchange.announced_failure() {
             self.attempt.record_failure(&server.node.audit, &self.peer, &self.requester, &failure.reason);
         }
 
-        if matches!(step, ServerStep::UnknownKey(_)) {
-            security.unknown_signing_key.notify_one();
-        }
         match step {
             ServerStep::Challenge(token) | ServerStep::UnknownKey(token) => {
                 self.stage = Some(Stage::AwaitsToken { exchange, is_bare });
@@ -236,7 +263,7 @@ impl Session {
                 Ok((token, self.start(server, security, exchange.mechanism(), login)?))
             }
             ServerStep::LoginError(failure) => Err(failure.into()),
-            ServerStep::Retry(failure) => Err(FailedLogin { failure, is_retriable: true }),
+            ServerStep::Retry(failure) => Err(Interruption::Retriable(failure)),
         }
     }
 
@@ -269,6 +296,7 @@ impl Session {
         let lifetime = limits.into_iter().flatten().min();
         let now = server.node.env.now();
         let requester = Requester::new(principal, self.requester.address())
+            .with_groups(login.groups)
             .with_token_login(login.delegation_token.is_some())
             .with_token_id(login.delegation_token.clone());
         self.requester = Arc::new(requester);

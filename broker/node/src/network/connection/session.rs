@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use env::Env;
+use futures::future::BoxFuture;
 use model::Instant;
 use security::certificate::{CertificateIdentity, Serial};
 use security::sasl::Mechanism;
@@ -31,6 +32,8 @@ pub(super) enum Admission<E: Env> {
     Respond(EncodedResponse<E>),
     /// Authentication has failed: after a delay, the response is sent, and nothing more is served.
     Fail(EncodedResponse<E>, String),
+    /// Its token names an unknown signing key. It is to be admitted again when the wait for a new key set has ended.
+    Defer(Bytes, BoxFuture<'static, ()>),
     /// The connection is closed without a response.
     Close(String),
 }
@@ -48,6 +51,8 @@ pub(super) struct Session {
     pub(super) attempt: LoginAttempt,
     /// The version of the credentials at the latest handshake.
     pub(super) credentials_version: u64,
+    /// Whether the login in progress has waited for signing keys, which it does only once.
+    pub(super) has_awaited_keys: bool,
 }
 
 /// The latest successful SASL login.
@@ -99,6 +104,7 @@ impl Session {
             stage,
             login: None,
             credentials_version: 0,
+            has_awaited_keys: false,
         };
         session.check_certificate()?;
 

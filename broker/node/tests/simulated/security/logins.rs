@@ -217,6 +217,26 @@ fn a_token_ends_its_session_even_if_the_client_got_no_session_lifetime() {
 }
 
 #[test]
+fn a_token_with_an_unknown_key_waits_once_for_a_provider_that_is_down() {
+    let verify_signatures = |config: &mut NodeConfig| {
+        let listener = config.security.listeners.values_mut().next().unwrap();
+        Arc::get_mut(listener).unwrap().sasl.oauth.as_mut().unwrap().is_unsecured = false;
+    };
+    with_cluster(verify_signatures, async |cluster| {
+        // The header is {"alg":"ES256","kid":"new"}.
+        let token = "eyJhbGciOiJFUzI1NiIsImtpZCI6Im5ldyJ9.e30.c2ln".into();
+        let mut socket = Socket::open(cluster).await;
+        socket.handshake("OAUTHBEARER", 1).await;
+
+        let started = cluster.env.now();
+        let auth_bytes = ClientExchange::bearer(&token, &Default::default()).1.into();
+        let response = socket.request(&SaslAuthenticateRequest { auth_bytes }, 1).await.unwrap();
+        assert_eq!(response.auth_bytes, r#"{"status":"invalid_token"}"#);
+        assert_eq!(cluster.env.now().saturating_since(started).as_secs(), 3);
+    });
+}
+
+#[test]
 fn a_new_password_keeps_a_users_sessions_and_its_deletion_ends_them() {
     with_cluster(
         |_| {},

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use client::{Client, ClientConfig, ClientError, RetryClass};
 use env::machine::Machine;
 use model::{ErrorCode, Uuid};
+use security::Groups;
 use security::sasl::Mechanism;
 use wire::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use wire::{DescribeAccessRequest, DescribeAccessResponse, Request};
@@ -19,10 +20,23 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 /// A caller whom the brokers have accepted.
 #[derive(Clone)]
 pub(super) enum Identity {
-    /// The registry's client, and the caller's principal.
-    Described(Client<Machine>, String),
+    /// The registry's client, and the caller's principal and groups.
+    Described(Client<Machine>, String, Groups),
     /// A client with the caller's credentials.
     LoggedIn(Client<Machine>),
+}
+
+/// Why a caller is not logged in.
+pub(super) struct Refusal {
+    pub(super) error: ApiError,
+    /// Whether the broker now fetches signing keys, among which may be that of the caller's token.
+    pub(super) has_unknown_key: bool,
+}
+
+impl From<ApiError> for Refusal {
+    fn from(error: ApiError) -> Self {
+        Self { error, has_unknown_key: false }
+    }
 }
 
 /// A SASL listener at which the registry logs in as its callers.
@@ -76,9 +90,9 @@ async fn send<R: Request + Sync>(
 async fn describe(
     client: &Client<Machine>,
     request: &DescribeAccessRequest,
-) -> Result<Option<DescribeAccessResponse>> {
+) -> std::result::Result<Option<DescribeAccessResponse>, Refusal> {
     let mut result = send(client, request).await;
-    // During an upgrade, only some brokers have it.
+    // During an upgrade, only some brokers have it, or its version with groups.
     if matches!(result, Err(ClientError::Unsupported { .. })) {
         client.refresh().await.map_err(failed)?;
     }
@@ -102,8 +116,10 @@ async fn describe(
         ErrorCode::None => Ok(Some(response)),
         ErrorCode::SaslAuthenticationFailed
         | ErrorCode::UnsupportedSaslMechanism
-        | ErrorCode::InvalidRequest => Err(unauthorized(message)),
-        _ => Err(failed(message)),
+        | ErrorCode::InvalidRequest => {
+            Err(Refusal { error: unauthorized(message), has_unknown_key: response.has_unknown_key })
+        }
+        _ => Err(failed(message).into()),
     }
 }
 
@@ -111,11 +127,11 @@ async fn describe(
 pub(super) async fn identify(
     client: &Client<Machine>,
     credentials: &Credentials,
-) -> Result<Option<(Identity, Duration)>> {
-    Ok(describe(client, &credentials.to_request()).await?.map(|response| {
-        let lifetime = u64::try_from(response.lifetime_ms).map_or(Duration::MAX, Duration::from_millis);
-        (Identity::Described(client.clone(), response.principal), lifetime)
-    }))
+) -> std::result::Result<Option<(Identity, Duration)>, Refusal> {
+    let Some(response) = describe(client, &credentials.to_request()).await? else { return Ok(None) };
+    let groups = Groups::from_names(response.groups.iter().map(String::as_str)).map_err(failed)?;
+    let lifetime = u64::try_from(response.lifetime_ms).map_or(Duration::MAX, Duration::from_millis);
+    Ok(Some((Identity::Described(client.clone(), response.principal, groups), lifetime)))
 }
 
 impl LoginListener {
@@ -141,11 +157,12 @@ impl Identity {
     /// The bit set of the caller's operations on each of `topics`. One without any may be left out.
     pub(super) async fn operations(&self, topics: &[String]) -> Result<Vec<(String, i32)>> {
         match self {
-            Self::Described(client, principal) => {
+            Self::Described(client, principal, groups) => {
                 let principal = Some(principal.clone());
                 let topics = topics.to_vec();
-                let request = DescribeAccessRequest { principal, topics, ..Default::default() };
-                let response = describe(client, &request).await?;
+                let request =
+                    DescribeAccessRequest { principal, groups: groups.names(), topics, ..Default::default() };
+                let response = describe(client, &request).await.map_err(|refusal| refusal.error)?;
                 let response =
                     response.ok_or_else(|| failed("the brokers have been downgraded; try again"))?;
                 Ok(request.topics.into_iter().zip(response.topic_operations).collect())

@@ -10,7 +10,7 @@ use env::machine::Machine;
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
-use super::brokers::{self, Identity, LoginListener, unauthorized};
+use super::brokers::{self, Identity, LoginListener, Refusal, unauthorized};
 use super::credentials::Credentials;
 use crate::error::Result;
 
@@ -23,6 +23,8 @@ const SESSIONS_MAX: usize = 10_000;
 const LOGINS_MAX: usize = 8;
 /// A refused login stays in progress for this long, which limits guessing and its cost for the brokers.
 const REFUSAL_DELAY: Duration = Duration::from_millis(100);
+/// How long a token with an unknown signing key waits for a broker to fetch its keys, which it does once a second at most.
+const SIGNING_KEY_WAIT: Duration = Duration::from_secs(2);
 
 /// Where callers are checked, and their recent sessions.
 pub struct Logins {
@@ -60,6 +62,17 @@ impl Logins {
 
     pub(super) async fn log_in(&self, request: &Parts) -> Result<Identity> {
         let credentials = Credentials::from_request(request).ok_or_else(|| unauthorized(self.advice()))?;
+        let mut result = self.session_or_check(&credentials).await;
+
+        // The provider may have rotated its keys. The caller waits without a permit, so that it delays no other login.
+        if result.as_ref().is_err_and(|refusal| refusal.has_unknown_key) {
+            tokio::time::sleep(SIGNING_KEY_WAIT).await;
+            result = self.session_or_check(&credentials).await;
+        }
+        result.map_err(|refusal| refusal.error)
+    }
+
+    async fn session_or_check(&self, credentials: &Credentials) -> std::result::Result<Identity, Refusal> {
         let key = credentials.digest();
         if let Some(identity) = self.session(&key) {
             return Ok(identity);
@@ -75,7 +88,7 @@ impl Logins {
             tokio::time::sleep(REFUSAL_DELAY).await;
             permit
         });
-        let (identity, lifetime) = self.check(&credentials).await?;
+        let (identity, lifetime) = self.check(credentials).await?;
         delay.abort();
 
         let count_max =
@@ -87,7 +100,7 @@ impl Logins {
         Ok(identity)
     }
 
-    async fn check(&self, credentials: &Credentials) -> Result<(Identity, Duration)> {
+    async fn check(&self, credentials: &Credentials) -> std::result::Result<(Identity, Duration), Refusal> {
         if let Some(client) = &self.brokers
             && let Some(identified) = brokers::identify(client, credentials).await?
         {
@@ -98,12 +111,13 @@ impl Logins {
         {
             return Ok((identity, SESSION_LIFETIME));
         }
-        Err(unauthorized(match self.brokers {
+        let reason = match self.brokers {
             Some(_) => {
                 "the brokers cannot check credentials of this kind; upgrade them to Ottla 0.3.0 or later"
             }
             None => self.advice(),
-        }))
+        };
+        Err(unauthorized(reason).into())
     }
 
     fn advice(&self) -> &'static str {

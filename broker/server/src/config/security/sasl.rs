@@ -8,7 +8,7 @@ use credentials::{Endpoint, JaasFile, JwksSettings, ListenerKeytab, TlsSettings}
 use env::machine::{ClientAuth, TlsPolicy};
 use node::ListenerSecurity;
 use security::jaas::JaasEntry;
-use security::oauth::Validator;
+use security::oauth::{ClaimPath, ClaimRules, RequiredClaim, Validator};
 use security::sasl::Mechanism;
 use security::service_account::ServiceAccountNames;
 
@@ -206,6 +206,31 @@ fn validator(
         subject_claim: keys.text("sasl.oauthbearer.sub.claim.name").unwrap_or_default(),
         clock_skew: keys.duration("sasl.oauthbearer.clock.skew.seconds", Duration::from_secs),
         service_accounts,
+        claims: claim_rules(keys)?,
+    })
+}
+
+fn claim_rules(keys: &ListenerKeys<'_>) -> Result<ClaimRules, ConfigError> {
+    let groups_claim = keys.text(own::GROUPS_CLAIM).map(|text| ClaimPath::parse(&text));
+    let groups_claim = groups_claim.transpose().map_err(|reason| {
+        keys.error(
+            own::GROUPS_CLAIM,
+            format!(r#"{reason}; write a name, or a path such as ["realm_access", "roles"]"#),
+        )
+    })?;
+
+    let required = keys.text(own::REQUIRED_CLAIMS).map(|json| RequiredClaim::parse_list(&json));
+    let required = required.transpose().map_err(|reason| {
+        let example = r#"[{"claim": ["azp"], "values": ["shop"]}]"#;
+        keys.error(own::REQUIRED_CLAIMS, format!("{reason}; write a JSON list such as {example}"))
+    })?;
+
+    Ok(ClaimRules {
+        token_type: keys.text(own::TOKEN_TYPE),
+        required: required.unwrap_or_default(),
+        fallback_claim: keys.text(own::FALLBACK_CLAIM),
+        fallback_prefix: keys.text(own::FALLBACK_PREFIX).unwrap_or_default(),
+        groups_claim,
     })
 }
 
@@ -251,6 +276,7 @@ fn unsecured_validator(
         subject_claim: option("PrincipalClaimName", "sub"),
         clock_skew: Duration::from_millis(skew),
         service_accounts,
+        claims: claim_rules(keys)?,
     })
 }
 

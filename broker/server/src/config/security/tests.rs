@@ -52,7 +52,7 @@ fn the_most_specific_key_wins() {
     let apps = &settings.node.security.listeners["APPS"];
     assert_eq!(apps.sasl.plain_users.keys().collect::<Vec<_>>(), ["admin", "shop"]);
     assert_eq!(apps.session_lifetimes, [("SCRAM-SHA-256".parse().unwrap(), Duration::from_secs(5))].into());
-    assert_eq!(settings.node.security.broker_login.unwrap().mechanism(), Mechanism::Plain);
+    assert_eq!(settings.node.security.broker_login.unwrap().mechanism(), Some(Mechanism::Plain));
     assert_eq!(settings.remarks, []);
 }
 

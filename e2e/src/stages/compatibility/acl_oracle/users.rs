@@ -69,6 +69,25 @@ pub(super) fn generate(is_whole: bool) -> Vec<User> {
     users
 }
 
+/// Begins the name of a user who logs in to Apache Kafka as itself, and to Ottla as a user without ACLs who is in the
+/// groups `<name>.0` and `<name>.1`. `AclMatrix.java` has it too.
+pub(super) const MEMBER_PREFIX: &str = "member-";
+
+/// A copy of every fifth of `users` whose ACLs are also dealt out to its two groups.
+pub(super) fn members(users: &[User]) -> Vec<User> {
+    let member = |user: &User| {
+        let name = format!("{MEMBER_PREFIX}{}", user.name);
+        let mut acls = Vec::new();
+        for (index, acl) in user.acls.iter().enumerate() {
+            let acl = Acl { name: acl.name.replace(&user.name, &name), ..acl.clone() };
+            acls.push(Acl { principal: format!("User:{name}"), ..acl.clone() });
+            acls.push(Acl { principal: format!("Group:{name}.{}", index % 2), ..acl });
+        }
+        User { name, acls }
+    };
+    users.iter().step_by(5).map(member).collect()
+}
+
 /// The names that `matrix.yaml` expects a pattern to have.
 fn resource_names(resource_type: i8, pattern: &str, user: &str) -> Vec<String> {
     match (resource_type, pattern) {

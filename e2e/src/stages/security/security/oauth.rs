@@ -17,7 +17,6 @@ use super::LIMIT;
 use super::setup::{Secured, USER};
 use crate::harness::clients::probe::Probe;
 use crate::harness::tally::Checks;
-use crate::harness::wait;
 
 pub(super) const ISSUER: &str = "https://issuer.invalid";
 pub(super) const AUDIENCE: &str = "kafka";
@@ -179,10 +178,8 @@ pub(super) fn check(secured: &Secured, checks: &mut Checks) -> Result<()> {
     let next = Key::ecdsa()?;
     *published.lock().expect("no panic while held") = next.jwk("second");
     let token = next.token("second", json!({}))?;
-    // The unknown key ID makes the broker fetch the keys long before its hourly refresh.
-    wait::until_slowly("the broker to accept the new key", LIMIT, || {
-        Ok(is_accepted(secured, &token)?.then_some(()))
-    })?;
+    // The unknown key ID makes the broker fetch the keys long before its hourly refresh, and the login waits for them.
+    expect("that is the first with a new key", &token, true);
     expect("signed with a withdrawn key", &valid, false);
     Ok(())
 }

@@ -15,9 +15,11 @@ use crate::session::connect::{Access, Connect};
 use crate::session::kubectl::Kubectl;
 use crate::session::port_forwards::PortForwards;
 use crate::session::profiles::forwarding;
+use crate::session::sign_in::SignInOptions;
 use crate::terminal::failure::CommandError;
 
 #[derive(Debug, Args)]
+#[command(mut_arg("sign_in_issuer", |issuer| issuer.conflicts_with_all(["in_cluster", "sasl_username"])))]
 pub struct Clusters {
     /// A KafkaCluster or KafkaExternalCluster. Without --bootstrap-server and --command-config, the console uses
     /// its external listeners, or else kubectl port-forward
@@ -47,19 +49,27 @@ pub struct Clusters {
     /// The objects that `ottla up` runs
     #[arg(long, hide = true)]
     objects: Option<PathBuf>,
+    #[command(flatten)]
+    sign_in: SignInOptions,
 }
 
 impl Clusters {
     /// Whether the options name the brokers. Otherwise the status of each `KafkaCluster` does.
     fn names_brokers(&self) -> bool {
-        let is_named =
-            !self.bootstrap_server.is_empty() || self.command_config.is_some() || self.access.is_given();
+        let is_named = !self.bootstrap_server.is_empty()
+            || self.command_config.is_some()
+            || self.access.is_given()
+            || self.sign_in.is_given();
         !self.in_cluster && self.objects.is_none() && (is_named || self.cluster.is_none())
     }
 
     /// Whether all users would act as one.
     pub fn shares_credentials(&self) -> bool {
-        self.names_brokers() && !self.login
+        self.names_brokers() && !self.requires_login()
+    }
+
+    fn requires_login(&self) -> bool {
+        self.login || self.sign_in.is_given()
     }
 
     /// Settings that allow nothing. The cluster must respond, if the console has credentials to ask it.
@@ -99,7 +109,7 @@ impl Clusters {
             if self.names_brokers() { Some(self.properties(env, &cluster).await?) } else { None };
         Ok(Settings {
             properties,
-            requires_login: self.login,
+            requires_login: self.requires_login(),
             resources,
             tunnels: self.cluster.as_ref().map(|_| Arc::new(PortForwards::new(self.kubectl.clone())) as _),
             allows_anonymous: false,
@@ -111,7 +121,10 @@ impl Clusters {
     async fn properties(&self, env: &Machine, cluster: &Value) -> Result<Properties, CommandError> {
         let timeout = self.kubectl.request_timeout;
         let connect = Connect::new(self.bootstrap_server.clone(), self.command_config.clone(), timeout);
-        let connect = connect.with_access(self.access.clone());
+        let mut connect = connect.with_access(self.access.clone());
+        if self.requires_login() {
+            connect = connect.without_saved_tokens();
+        }
         let selection = connect.selection()?;
         let bootstrap = selection.bootstrap.join(",");
 
@@ -123,7 +136,7 @@ impl Clusters {
             return Err(CommandError::usage(message, "ottla status --all-namespaces"));
         }
 
-        if !self.login {
+        if !self.requires_login() {
             let client = connect.client(env.clone())?;
             // Until a client has metadata, it reports that it is still waiting for the brokers.
             client.refresh().await?;
@@ -140,6 +153,7 @@ impl Clusters {
         }
 
         let mut properties = selection.properties.clone();
+        self.sign_in.apply(&mut properties)?;
         properties::insert(&mut properties, "bootstrap.servers", &bootstrap, Place::CommandLine);
         selection.apply_registry_url(self.schema_registry.as_deref(), &mut properties);
         forwarding::redirect_registry(&mut properties, timeout).await?;

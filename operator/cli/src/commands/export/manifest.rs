@@ -45,9 +45,15 @@ impl Manifest {
         Self { kind: GROUP, name_field: "groupId", kafka_name: id.to_owned(), spec }
     }
 
-    /// The whole name in Kafka, which tells the user `app` from `CN=app`.
+    /// The whole name in Kafka, which tells the user `app` from `CN=app` and from `Group:app`.
     fn identity(&self) -> String {
-        let prefix = if self.spec["authentication"]["type"] == "tls-external" { "CN=" } else { "" };
+        let prefix = if self.spec["authentication"]["type"] == "tls-external" {
+            "CN="
+        } else if self.spec["principalType"] == "Group" {
+            "Group:"
+        } else {
+            ""
+        };
         format!("{prefix}{}", self.kafka_name)
     }
 

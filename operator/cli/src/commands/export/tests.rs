@@ -134,3 +134,19 @@ fn a_hidden_config_is_ignored_instead_of_emptied() {
     assert_eq!(ignored, ["vendor.key"]);
     assert_eq!(omissions.lines(), ["left out: config vendor.key of topic a: Kafka hides its value"]);
 }
+
+#[test]
+fn the_acls_of_a_group_get_a_resource_beside_the_user_of_that_name() {
+    let acls =
+        ["Group:app", "Group:*"].map(|group| Acl { principal: group.to_owned(), ..read_acl("orders") });
+    let mut omissions = Omissions::default();
+    let mut manifests = users::group_manifests(acls.into(), &mut omissions);
+
+    assert_eq!(manifests.len(), 1);
+    assert_eq!(manifests[0].spec["principalType"], "Group");
+    assert!(omissions.lines().join("\n").contains("Group:*"));
+
+    manifests.push(Manifest::user("app", json!({})));
+    let names = resource_names(&manifests, "user");
+    assert!(names[0].starts_with("group-app-") && names[1] == "app", "{names:?}");
+}

@@ -11,7 +11,7 @@ use model::ErrorCode;
 use plan::kinds::unmanaged::user_of;
 use plan::kinds::users::existing;
 use security::acl::{Acl, AclFilter};
-use security::service_account;
+use security::{Principal, service_account};
 use serde_json::{Value, json};
 
 use super::{Manifest, Omissions};
@@ -45,7 +45,8 @@ pub(super) async fn read(
              them in force"
         ));
     }
-    let acls = acls.into_keys().collect();
+    let (group_acls, acls): (BTreeSet<Acl>, _) =
+        acls.into_keys().partition(|acl| acl.principal.starts_with("Group:"));
 
     let quotas = client.describe_client_quotas().await;
     let quotas = omissions.read("the quotas", "DescribeConfigs on the cluster", quotas).unwrap_or_default();
@@ -98,7 +99,24 @@ pub(super) async fn read(
         ));
     }
 
-    users.iter().filter_map(|(name, user)| manifest(name, user, omissions)).collect()
+    let mut manifests =
+        Vec::from_iter(users.iter().filter_map(|(name, user)| manifest(name, user, omissions)));
+    manifests.extend(group_manifests(group_acls, omissions));
+    manifests
+}
+
+pub(super) fn group_manifests(acls: BTreeSet<Acl>, omissions: &mut Omissions) -> Vec<Manifest> {
+    let mut groups = BTreeMap::<Principal, User>::new();
+    for acl in acls {
+        let group = Principal::parse(&acl.principal).expect("it starts with Group:");
+        groups.entry(group).or_default().acls.insert(acl);
+    }
+
+    let manifest = |(group, parts): (&Principal, &User)| {
+        let bare = Manifest::user(group.name(), json!({"principalType": "Group"}));
+        with_parts(bare, group, parts, omissions)
+    };
+    groups.iter().filter_map(manifest).collect()
 }
 
 /// The super users, as far as they are revealed. Only Ottla does that, and only to a login that may alter the cluster.
@@ -149,11 +167,21 @@ pub(super) fn manifest(name: &str, user: &User, omissions: &mut Omissions) -> Op
         return None;
     }
 
-    let bare = omissions.accept(&format!("User:{name}"), bare_manifest(name))?;
+    with_parts(bare_manifest(name), &Principal::user(name), user, omissions)
+}
+
+/// Adds the ACLs and the quotas to a resource that only names their principal.
+fn with_parts(
+    bare: Manifest,
+    principal: &Principal,
+    user: &User,
+    omissions: &mut Omissions,
+) -> Option<Manifest> {
+    let bare = omissions.accept(principal.as_str(), bare)?;
 
     let mut manifest = bare.clone();
     let mut declare = |noun: &str, field: &str, value: Result<Value, String>| {
-        let subject = format!("all {noun} of User:{name}");
+        let subject = format!("all {noun} of {principal}");
         let mut extended = manifest.clone();
         match value {
             Ok(value) => extended.spec[field] = value,
@@ -167,7 +195,7 @@ pub(super) fn manifest(name: &str, user: &User, omissions: &mut Omissions) -> Op
     };
 
     if !user.acls.is_empty() {
-        let rules = existing::rules(&user.acls, name).map_err(|acl| format!("'{acl}'"));
+        let rules = existing::rules(&user.acls, principal).map_err(|acl| format!("'{acl}'"));
         declare("ACLs", "authorization", rules.map(|rules| json!({"type": "simple", "acls": rules})));
     }
     if !user.quotas.is_empty() {

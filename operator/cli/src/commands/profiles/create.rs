@@ -11,6 +11,8 @@ use crate::session::connect::{self, Connect};
 use crate::session::kubectl::Kubectl;
 use crate::session::login::{self, Login};
 use crate::session::profiles::{Store, forwarding, valid_name};
+#[cfg(feature = "sign-in")]
+use crate::session::sign_in::{self, SignInOptions};
 use crate::terminal::failure::{CommandError, CommandResult, note};
 
 /// Create a profile from options, from a properties file, or from the Secret of a KafkaUser.
@@ -18,9 +20,11 @@ use crate::terminal::failure::{CommandError, CommandResult, note};
 #[command(group = ArgGroup::new("source").required(true).multiple(true))]
 #[command(mut_arg("namespace", |namespace| namespace.requires("from_user")))]
 #[command(mut_arg("context", |context| context.requires("from_user")))]
+#[cfg_attr(feature = "sign-in", command(mut_arg("sign_in_issuer", |issuer| issuer.conflicts_with("sasl_username"))))]
 #[command(after_help = "Examples:
   ottla profiles create staging --from-user shop --namespace kafka
   ottla profiles create prod -b kafka.example.com:9094 --tls-ca ca.crt --sasl-username shop
+  ottla profiles create team -b kafka.example.com:9094 --tls --sign-in-issuer https://id.example.com --sign-in-client-id ottla
   ottla profiles create cloud --command-config client.properties --use")]
 pub struct Create {
     /// The profile's name
@@ -48,6 +52,9 @@ pub struct Create {
     becomes_default: bool,
     #[command(flatten)]
     login: Login,
+    #[cfg(feature = "sign-in")]
+    #[command(flatten)]
+    sign_in: SignInOptions,
 }
 
 pub async fn run(env: Machine, store: &Store, args: &Create) -> CommandResult {
@@ -63,15 +70,31 @@ pub async fn run(env: Machine, store: &Store, args: &Create) -> CommandResult {
         let message = "the properties have no bootstrap.servers: add --bootstrap-server HOST:PORT";
         return Err(CommandError::usage(message, ""));
     }
-    Connect::check_profile(env, name, properties.clone())?;
+    let first_command = check(env, store, name, properties.clone())?;
 
     store.write(name, &properties)?;
     note(&format!("saved profile '{name}' in {}", path.display()));
     if args.becomes_default {
         return super::set_default(store, Some(name));
     }
-    note(&format!("Try: ottla topics list --profile {name}"));
+    note(&format!("Try: ottla {first_command} --profile {name}"));
     Ok(0)
+}
+
+/// Checks that a client can be created, and returns the command to try first.
+#[cfg_attr(not(feature = "sign-in"), expect(unused_variables, unused_mut))]
+fn check(
+    env: Machine,
+    store: &Store,
+    name: &str,
+    mut properties: Properties,
+) -> Result<&'static str, CommandError> {
+    #[cfg(feature = "sign-in")]
+    if sign_in::settings(name, &properties)?.is_some() {
+        sign_in::saved::point_at_access_token(store, name, &mut properties)?;
+        return Connect::check_profile(env, name, properties).map(|()| "login");
+    }
+    Connect::check_profile(env, name, properties).map(|()| "topics list")
 }
 
 impl Create {
@@ -83,6 +106,8 @@ impl Create {
         };
         make_paths_absolute(&mut properties);
         self.login.apply(&mut properties)?;
+        #[cfg(feature = "sign-in")]
+        self.sign_in.apply(&mut properties)?;
 
         if !self.bootstrap_server.is_empty() {
             login::set(&mut properties, "bootstrap.servers", &self.bootstrap_server.join(","));

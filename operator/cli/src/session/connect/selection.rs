@@ -34,6 +34,10 @@ impl Selection {
             (None, None) => Properties::new(),
         };
         options.access.login.apply(&mut properties)?;
+        #[cfg(feature = "sign-in")]
+        if let Some(name) = profile.as_ref().filter(|_| options.uses_saved_tokens) {
+            crate::session::sign_in::saved::use_tokens(name, &mut properties)?;
+        }
 
         let mut selection = Self::new(profile, properties);
         let may_replace_address = selection.profile.is_none() || hints::is_typed("--bootstrap-server");

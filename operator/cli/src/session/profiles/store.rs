@@ -23,6 +23,15 @@ pub struct Store {
     dir: PathBuf,
 }
 
+/// A file in which `ottla login` keeps the tokens of a profile.
+#[derive(Clone, Copy)]
+pub enum TokenFile {
+    /// All tokens, with their times and their provider.
+    SignIn,
+    /// Only the access token, as clients read it.
+    AccessToken,
+}
+
 /// Accepts a name that is safe as a file's name and in a command.
 pub fn valid_name(name: &str) -> Result<String, String> {
     let has_valid_start = name.starts_with(|first: char| first.is_ascii_alphanumeric());
@@ -93,7 +102,7 @@ impl Store {
         Ok(properties)
     }
 
-    /// Creates or replaces a profile.
+    /// Creates or replaces a profile. Its tokens are deleted, because they must not go to another address.
     pub fn write(&self, name: &str, properties: &Properties) -> Result<(), CommandError> {
         let mut text = String::new();
         for (key, property) in properties {
@@ -105,13 +114,61 @@ impl Store {
             let message = format!("profile '{name}' would be larger than 1 MiB: give it fewer certificates");
             return Err(CommandError::usage(message, ""));
         }
+        self.delete_tokens(name)?;
         self.replace_file(&self.path(name)?, &text)
     }
 
-    /// Deletes a profile's file.
+    /// Deletes a profile's files.
     pub fn delete(&self, name: &str) -> Result<(), CommandError> {
         let path = self.existing_path(name)?;
+        self.delete_tokens(name)?;
         fs::remove_file(&path).map_err(failed("delete", &path))
+    }
+
+    /// Where a profile has such a file.
+    pub fn token_path(&self, name: &str, file: TokenFile) -> Result<PathBuf, CommandError> {
+        Ok(self.path(name)?.with_extension(match file {
+            TokenFile::SignIn => "sign-in",
+            TokenFile::AccessToken => "access-token",
+        }))
+    }
+
+    /// Waits until no other command uses the profile's tokens, and keeps them out until the result is dropped.
+    #[cfg(feature = "sign-in")]
+    pub fn lock_tokens(&self, name: &str) -> Result<fs::File, CommandError> {
+        // The files of the tokens are replaced, and the profile's stays.
+        let path = self.existing_path(name)?;
+        let file = fs::File::open(&path).map_err(failed("read", &path))?;
+        file.lock().map_err(failed("lock", &path))?;
+        Ok(file)
+    }
+
+    /// Empty if there is no such file.
+    #[cfg(feature = "sign-in")]
+    pub fn read_tokens(&self, name: &str, file: TokenFile) -> Result<Vec<u8>, CommandError> {
+        let path = self.token_path(name, file)?;
+        match fs::read(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+            bytes => bytes.map_err(failed("read", &path)),
+        }
+    }
+
+    /// Creates or replaces such a file.
+    #[cfg(feature = "sign-in")]
+    pub fn write_tokens(&self, name: &str, file: TokenFile, text: &str) -> Result<(), CommandError> {
+        self.replace_file(&self.token_path(name, file)?, text)
+    }
+
+    /// Deletes the tokens of a profile, if it has any.
+    pub fn delete_tokens(&self, name: &str) -> Result<(), CommandError> {
+        for file in [TokenFile::SignIn, TokenFile::AccessToken] {
+            let path = self.token_path(name, file)?;
+            match fs::remove_file(&path) {
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                outcome => outcome.map_err(failed("delete", &path))?,
+            }
+        }
+        Ok(())
     }
 
     /// The name of the default profile, if there is one.

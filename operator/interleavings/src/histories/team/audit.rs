@@ -12,11 +12,13 @@ use crate::histories::ledger::{AccessView, DeclaredUser, ListedPoint, Login, Poi
 use crate::histories::manifests::{self, BUCKET_URL};
 use crate::histories::reader;
 use crate::histories::scale::ERASURE_TIME;
-use crate::histories::site::{PROTECTED_TOPIC, Site, TOPICS, TopicAt, USERS};
+use crate::histories::site::{PRINCIPALS, PROTECTED_TOPIC, Site, TOPICS, TopicAt, USER_GROUP};
 use crate::object::{condition, name, secret_value};
 
 /// Each login hashes its password thousands of times, so only the newest are tried.
 const PASSWORD_COUNT_MAX: usize = 4;
+/// Stands for the password of the group in the ledger: a member's token, which the provider never revokes.
+const MEMBER_TOKEN: &str = "a member's token";
 
 impl Team {
     pub(super) async fn audit(&mut self) {
@@ -148,7 +150,7 @@ impl Team {
 
     /// Returns `None` if a login fails for another reason than its password.
     async fn audit_access(&mut self) -> Option<()> {
-        let declared = self.declared_users()?;
+        let mut declared = self.declared_users()?;
         for (user, password) in
             declared.iter().filter_map(|(user, it)| Some((user.clone(), it.password.clone()?)))
         {
@@ -156,7 +158,7 @@ impl Team {
             self.passwords.push((user, password));
         }
         // During a rolling restart the brokers may differ in whether they enforce ACLs.
-        self.client(Site::Main).filter(|_| self.cluster_has(Site::Main, "Ready"))?;
+        let client = self.client(Site::Main).filter(|_| self.cluster_has(Site::Main, "Ready"))?;
 
         let topics = BTreeSet::from_iter(self.topics_in(Site::Main).into_iter().map(|topic| topic.name));
         let mut logins = Vec::new();
@@ -164,6 +166,16 @@ impl Team {
             let readable = reader::try_login(&self.harness, user, password, &topics).await.ok()?;
             logins.push(Login { user: user.clone(), password: password.clone(), readable });
         }
+
+        // Without a resource, the group counts as refused unless it can read more than a user outside it.
+        let [of_member, of_outsider] = reader::readable_by_group(&client, USER_GROUP, &topics).await.ok()?;
+        let has_access = declared.contains_key(USER_GROUP) || !of_member.is_subset(&of_outsider);
+        let readable = has_access.then_some(of_member);
+        logins.push(Login { user: USER_GROUP.to_owned(), password: MEMBER_TOKEN.to_owned(), readable });
+        if let Some(group) = declared.get_mut(USER_GROUP) {
+            group.password = Some(MEMBER_TOKEN.to_owned());
+        }
+
         self.ledger().judge_access(self.now(), &AccessView { logins, declared, topics });
         Some(())
     }
@@ -175,7 +187,7 @@ impl Team {
         resources.sort_by_key(|user| !crate::object::is_terminating(user));
 
         let declared =
-            resources.iter().filter(|user| USERS.contains(&manifests::user_of(user))).map(|user| {
+            resources.iter().filter(|user| PRINCIPALS.contains(&manifests::user_of(user))).map(|user| {
                 let declared = DeclaredUser {
                     password: self
                         .harness

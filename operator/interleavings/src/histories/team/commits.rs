@@ -196,7 +196,7 @@ impl Team {
         let Some((old_cluster, new_cluster)) = self.git.find(&main).zip(next.find(&main)) else { return };
         let is_announced = plan.changes.iter().any(|change| change.class == Class::Access);
 
-        for user in crate::histories::site::USERS {
+        for user in crate::histories::site::PRINCIPALS {
             let Some(new) = next.find(&Resource::User(user)) else { continue };
             let old = self.git.find(&Resource::User(user));
 

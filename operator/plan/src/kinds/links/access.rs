@@ -106,6 +106,7 @@ impl ManagedLink {
             cluster: self.spec.side(side).cluster.clone().unwrap_or_default(),
             cluster_namespace: None,
             user_name: None,
+            principal_type: None,
             authentication: Some(UserAuthentication {
                 kind,
                 password: None,

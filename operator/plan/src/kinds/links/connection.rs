@@ -69,6 +69,11 @@ impl Access {
             kdcs: None,
             service_realm: None,
             service_kdcs: None,
+            access_key_id_file: None,
+            secret_access_key_file: None,
+            session_token_file: None,
+            region: None,
+            role_arn: None,
         };
 
         let authentication = match listener.spec.authentication_type() {
@@ -171,6 +176,11 @@ impl Connection {
                 kdcs: login.kdcs.clone(),
                 service_realm: login.service_realm.clone(),
                 service_kdcs: login.service_kdcs.clone(),
+                access_key_id_file: names.remove("authentication.accessKeyId"),
+                secret_access_key_file: names.remove("authentication.secretAccessKey"),
+                session_token_file: names.remove("authentication.sessionToken"),
+                region: login.region.clone(),
+                role_arn: login.role_arn.clone(),
             }),
             ..Endpoint::default()
         };

@@ -7,6 +7,7 @@ use api::{
     AclOperation, AclPatternType, AclResourceType, AclRule, AclRuleType, KafkaUserSpec,
     UserAuthenticationType, UserPart, UserQuotas,
 };
+use security::Principal;
 use security::acl::{Acl, CLUSTER_NAME, Operation, PatternType, Permission, ResourceType, WILDCARD};
 use security::quota::QuotaKind;
 use security::scram::ScramMechanism;
@@ -125,8 +126,8 @@ pub(super) fn mechanism(spec: &KafkaUserSpec) -> Option<ScramMechanism> {
     }
 }
 
-/// The ACLs of some rules, one for each operation. `name` is the principal without `User:`.
-pub(super) fn acls(rules: &[&AclRule], name: &str) -> BTreeSet<Acl> {
+/// The ACLs of some rules, one for each operation.
+pub(super) fn acls(rules: &[&AclRule], principal: &Principal) -> BTreeSet<Acl> {
     let acl = |rule: &AclRule, operation: AclOperation| Acl {
         resource_type: match rule.resource.kind {
             AclResourceType::Topic => ResourceType::Topic,
@@ -141,7 +142,7 @@ pub(super) fn acls(rules: &[&AclRule], name: &str) -> BTreeSet<Acl> {
             AclPatternType::Literal => PatternType::Literal,
             AclPatternType::Prefix | AclPatternType::Prefixed => PatternType::Prefixed,
         },
-        principal: format!("User:{name}"),
+        principal: principal.to_string(),
         host: java_host(rule.host.as_deref().unwrap_or(WILDCARD)),
         operation: match operation {
             AclOperation::Read => Operation::Read,

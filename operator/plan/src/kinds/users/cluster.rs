@@ -159,6 +159,12 @@ impl ClusterFacts {
         }
     }
 
+    /// Whether a listener takes groups from its tokens.
+    pub(super) fn reads_groups(&self) -> bool {
+        let mut logins = self.listeners.iter().filter_map(|listener| listener.spec.authentication.as_ref());
+        logins.any(|login| login.groups_claim.is_some())
+    }
+
     /// Puts the listeners that the brokers serve first. Those of the spec that differ from them become pending.
     pub(crate) fn serve(&mut self, served: &[api::Listener], statuses: &[ListenerStatus]) {
         let pending = std::mem::take(&mut self.listeners).into_iter().filter(|it| !served.contains(&it.spec));

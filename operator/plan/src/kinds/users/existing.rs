@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::{
     AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, Rate, UserQuotas,
 };
+use security::Principal;
 use security::acl::{Acl, Operation, PatternType, Permission, ResourceType, WILDCARD};
 use security::quota::QuotaKind;
 
@@ -18,14 +19,14 @@ pub fn is_reserved(name: &str) -> bool {
         || crate::rules::link_users::is_link_principal(name.strip_prefix("CN=").unwrap_or(name))
 }
 
-/// The rules for the ACLs of the user `name`, with all operations on a resource in one rule.
+/// The rules for the ACLs of `principal`, with all operations on a resource in one rule.
 ///
 /// # Errors
 /// The first ACL that no rule stands for.
-pub fn rules<'a>(acls: &'a BTreeSet<Acl>, name: &str) -> Result<Vec<AclRule>, &'a Acl> {
+pub fn rules<'a>(acls: &'a BTreeSet<Acl>, principal: &Principal) -> Result<Vec<AclRule>, &'a Acl> {
     let mut rules = BTreeMap::<Acl, AclRule>::new();
     for acl in acls {
-        let rule = rule(acl).filter(|rule| account::acls(&[rule], name).contains(acl)).ok_or(acl)?;
+        let rule = rule(acl).filter(|rule| account::acls(&[rule], principal).contains(acl)).ok_or(acl)?;
         let for_any_operation = Acl { operation: Operation::All, ..acl.clone() };
         rules
             .entry(for_any_operation)

@@ -19,6 +19,15 @@ impl ManagedUser {
             return Some(denial);
         }
 
+        // A prefix of names says nothing about who is in a group, and its denials would reach other teams' users.
+        if self.spec.is_group() && self.is_foreign() {
+            let message = format!(
+                "spec.principalType: only the namespace of {kind} '{cluster}' may declare a group: move the resource to {}",
+                self.cluster_location()
+            );
+            return Some(Verdict::stalled(Reason::NotGranted, message));
+        }
+
         let is_service_account = self.spec.service_account_name().is_some();
         let has_reserved_name =
             grants.accepts_service_accounts && self.principal_name().starts_with(service_account::PREFIX);

@@ -97,10 +97,10 @@ impl ManagedUser {
     /// The reason why nothing can be done.
     pub fn plan_with(&self, facts: &Facts<'_>, inheritance: &Inheritance) -> Result<Plan, Verdict> {
         let Facts { account, .. } = facts;
-        let name = self.principal_name();
-        if name != self.spec.principal_in(&self.namespace, &self.name) {
+        let principal = self.principal();
+        if principal != self.declared_principal() {
             let message = format!(
-                "the resource owns User:{name}, but its spec names another principal: undo the change, or create \
+                "the resource owns {principal}, but its spec names another principal: undo the change, or create \
                  another KafkaUser"
             );
             return Err(Verdict::stalled(Reason::NotPossible, message));
@@ -164,7 +164,7 @@ impl ManagedUser {
                 account.credentials.keys().copied().filter(|mechanism| Some(*mechanism) != desired).collect();
         }
         if let Some(live) = account.acls.as_ref().filter(|_| managed.contains(&UserPart::Acls)) {
-            changes.change_acls(live, &account.suspended_acls, &account::acls(&rules, &name));
+            changes.change_acls(live, &account.suspended_acls, &account::acls(&rules, &principal));
         }
         if managed.contains(&UserPart::Quotas) {
             changes.change_quotas(&account.quotas, quotas.as_ref());
@@ -188,14 +188,14 @@ impl ManagedUser {
             && secret.as_ref().and_then(Secret::password).is_some();
         let was_applied = self.is_ready() && !self.has_new_max_quotas(facts.grants);
         let event = if (is_restored || inherited.is_some()) && has_new_password {
-            let note = format!("User:{name} was restored without its Secret, and has a new password");
+            let note = format!("{principal} was restored without its Secret, and has a new password");
             Some(ResourceEvent { is_warning: true, reason: Reason::PasswordChanged, note })
         } else if !foreign.is_empty() && adopts {
-            let note = format!("User:{name} already existed in Kafka and is managed by this resource");
+            let note = format!("{principal} already existed in Kafka and is managed by this resource");
             Some(ResourceEvent { is_warning: false, reason: Reason::Adopted, note })
         } else if was_applied && problem.is_none() && changes != Changes::default() {
             let note =
-                format!("User:{name} was changed directly in Kafka; {}", changes.describe().join(", "));
+                format!("{principal} was changed directly in Kafka; {}", changes.describe().join(", "));
             Some(ResourceEvent { is_warning: true, reason: Reason::Drift, note })
         } else {
             event
@@ -223,15 +223,21 @@ impl ManagedUser {
                  has no address{quota_note}",
                 self.spec.cluster
             )),
+            None if principal.is_group() && facts.grants.external.is_none() && !facts.cluster.reads_groups() => {
+                Verdict::ready(format!(
+                    "the group matches its spec, but its ACLs apply to no client, because no listener of KafkaCluster \
+                     '{}' has a groupsClaim",
+                    self.spec.cluster
+                ))
+            }
             _ => Verdict::ready(format!("the user matches its spec{quota_note}")),
         });
         Ok(Plan {
             claim: KafkaUserStatus {
-                username: Some(name),
                 managed: managed.iter().copied().collect(),
                 secret: has_secret.then(|| self.name.clone()),
                 certificates,
-                ..self.status.clone()
+                ..self.claim()
             },
             secret,
             changes,
@@ -285,9 +291,9 @@ impl ManagedUser {
         };
 
         let message = format!(
-            "Kafka has {} for User:{} that this resource did not create: {advice}",
+            "Kafka has {} for {} that this resource did not create: {advice}",
             names.collect::<Vec<_>>().join(" and "),
-            self.principal_name()
+            self.principal()
         );
         Verdict::stalled(Reason::UserExists, message)
     }

@@ -1,6 +1,7 @@
 //! Which `KafkaUser` owns a principal, what to do about a resource before any request to Kafka, and its status.
 
-use api::{Condition, KafkaUserSpec, KafkaUserStatus};
+use api::{Condition, KafkaUserSpec, KafkaUserStatus, PrincipalType};
+use security::Principal;
 
 use crate::Reason;
 use crate::objects::verdict::{Approach, Verdict};
@@ -40,10 +41,39 @@ impl ManagedStatus for KafkaUserStatus {
     }
 }
 
+/// The principal that a status or a spec names. The name alone does not tell, because a user may be called `Group:x`.
+pub fn typed_principal(name: &str, principal_type: Option<PrincipalType>) -> Principal {
+    match name.strip_prefix("Group:") {
+        Some(group) if principal_type == Some(PrincipalType::Group) => Principal::group(group),
+        _ => Principal::user(name),
+    }
+}
+
 impl ManagedUser {
-    /// The principal, without `User:`. The CRD keeps the spec from naming another one than the status.
+    /// The principal, without `User:`, and a group with `Group:`. The CRD keeps the spec from naming another one than the status.
     pub fn principal_name(&self) -> String {
         self.status.username.clone().unwrap_or_else(|| self.spec.principal_in(&self.namespace, &self.name))
+    }
+
+    /// The principal with its type, as ACLs name it.
+    pub fn principal(&self) -> Principal {
+        let is_claimed = self.status.username.is_some();
+        let principal_type = if is_claimed { self.status.principal_type } else { self.spec.principal_type };
+        typed_principal(&self.principal_name(), principal_type)
+    }
+
+    /// The principal that the spec names, which differs from the owned one only after a change that the CRD refuses.
+    pub(super) fn declared_principal(&self) -> Principal {
+        typed_principal(&self.spec.principal_in(&self.namespace, &self.name), self.spec.principal_type)
+    }
+
+    /// The status with which the resource owns its principal, and nothing of it yet.
+    pub fn claim(&self) -> KafkaUserStatus {
+        KafkaUserStatus {
+            username: Some(self.principal_name()),
+            principal_type: self.principal().is_group().then_some(PrincipalType::Group),
+            ..self.status.clone()
+        }
     }
 
     /// The field with which the resource chooses its principal.
@@ -139,9 +169,9 @@ impl ManagedUser {
     pub fn taken_by(&self, owner: &ManagedUser) -> Verdict {
         let field = self.name_field();
         let message = format!(
-            "KafkaUser '{}' already owns the principal User:{}: set another {field}, or change that resource instead",
+            "KafkaUser '{}' already owns the principal {}: set another {field}, or change that resource instead",
             self.name_of(owner),
-            self.principal_name()
+            owner.principal()
         );
         Verdict::stalled(Reason::UserTaken, message)
     }

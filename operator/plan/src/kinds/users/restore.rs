@@ -71,7 +71,7 @@ impl ManagedUser {
         let live = facts.account;
         let mut changes = Changes::default();
         changes.change_quotas(&live.quotas, self.effective_quotas(facts.grants).as_ref());
-        let acls = account::acls(&self.granted_rules(facts.grants).0, &self.principal_name());
+        let acls = account::acls(&self.granted_rules(facts.grants).0, &self.principal());
         let credentials = account::mechanism(&self.spec).map(|mechanism| (mechanism, ITERATIONS));
         let parts = [
             (UserPart::Credentials, !live.credentials.clone().into_iter().eq(credentials)),

@@ -264,6 +264,22 @@ fn workers_get_a_keytab_only_if_it_has_their_principal() {
 }
 
 #[test]
+fn workers_get_aws_keys_only_from_a_labelled_secret() {
+    let link = link(
+        "source: {bootstrapServers: 'old:1', tls: {}, authentication: {type: aws-iam, \
+         accessKeyId: {name: login, key: other}, secretAccessKey: {name: login, key: password}}}",
+    );
+
+    let Connection { endpoint, files } = external(&link, Some(login("key"))).unwrap();
+    let authentication = endpoint.authentication.unwrap();
+    assert_eq!(files[&authentication.access_key_id_file.unwrap()], b"x");
+    assert_eq!(files[&authentication.secret_access_key_file.unwrap()], b"key");
+
+    let unlabelled = Secret { labels: Default::default(), ..login("key") };
+    assert_eq!(external(&link, Some(unlabelled)).unwrap_err().reason, Reason::SecretNotLabelled);
+}
+
+#[test]
 fn the_operator_issues_no_credentials_for_a_kerberos_listener() {
     let listener = "{name: tickets, port: 3, type: internal, authentication: {type: kerberos}}";
     assert_eq!(access(&link(""), Side::Target, listener, "").unwrap_err().reason, Reason::NoListener);

@@ -1,0 +1,8 @@
+# refused: spec.authentication: the type aws-iam takes accessKeyId and secretAccessKey
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaExternalCluster
+metadata: {name: msk}
+spec:
+  bootstrapServers: kafka.example.com:9098
+  tls: {}
+  authentication: {type: aws-iam}
