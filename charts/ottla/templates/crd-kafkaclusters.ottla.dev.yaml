@@ -569,6 +569,28 @@ spec:
                             message: "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'"
                             reason: FieldValueForbidden
                             rule: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')"
+                        fallbackUserNameClaim:
+                          description: "For `oauth`: the claim that holds the user name of a token without `userNameClaim`, such as `client_id`."
+                          maxLength: 256
+                          minLength: 1
+                          type: string
+                        fallbackUserNamePrefix:
+                          description: Text that is put before a name from `fallbackUserNameClaim`, so that no such name equals a person's.
+                          maxLength: 256
+                          minLength: 1
+                          type: string
+                        groupsClaim:
+                          description: |-
+                            For `oauth`: the path to the claim that lists the user's groups, such as `[groups]` or `[realm_access, roles]`.
+                            The ACLs of `Group:<name>` then apply to the user too.
+                          items:
+                            maxLength: 256
+                            minLength: 1
+                            type: string
+                          maxItems: 8
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
                         issuer:
                           description: |-
                             For `oauth`: the value that a token's `iss` claim must have. For `service-account` it defaults to the
@@ -627,8 +649,76 @@ spec:
                           maxLength: 255
                           minLength: 1
                           type: string
+                        requiredClaims:
+                          description: "For `oauth`: claims that every token must have."
+                          items:
+                            description: A claim that a token must have.
+                            properties:
+                              claim:
+                                description: The path to the claim, such as `[azp]` or `[realm_access, roles]`.
+                                items:
+                                  maxLength: 256
+                                  minLength: 1
+                                  type: string
+                                maxItems: 8
+                                minItems: 1
+                                type: array
+                                x-kubernetes-list-type: atomic
+                              values:
+                                description: |-
+                                  The claim must be one of these, or a list that contains one. Quote numbers and booleans. Without this field, any
+                                  value is accepted.
+                                items:
+                                  maxLength: 256
+                                  minLength: 1
+                                  type: string
+                                maxItems: 32
+                                minItems: 1
+                                type: array
+                                x-kubernetes-list-type: atomic
+                            required:
+                            - claim
+                            type: object
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
                         serviceName:
                           description: "For `kerberos`: the first part of the brokers' principals. Defaults to `kafka`."
+                          maxLength: 64
+                          minLength: 1
+                          type: string
+                        signIn:
+                          description: "For `oauth`: gives the console a \"Sign in\" button, which leads to `issuer`. A change restarts no pod."
+                          properties:
+                            caCertificates:
+                              description: |-
+                                The CA certificates that verify the issuer, in PEM format, instead of the public roots. The console may not
+                                read what `ca` names.
+                              maxLength: 16384
+                              minLength: 1
+                              type: string
+                            clientId:
+                              description: Id of a public client that may redirect to the path `/sign-in` of the console.
+                              maxLength: 256
+                              minLength: 1
+                              type: string
+                            scopes:
+                              description: The scopes to request besides `openid`, such as `offline_access`.
+                              items:
+                                maxLength: 256
+                                minLength: 1
+                                type: string
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: set
+                          required:
+                          - clientId
+                          type: object
+                        tokenType:
+                          description: |-
+                            For `oauth`: the type that a token must have in its claim `typ` or `token_type`, or in the `typ` of its header.
+                            `Bearer` refuses Keycloak's ID tokens, and `at+jwt` those of a provider that follows RFC 9068.
                           maxLength: 64
                           minLength: 1
                           type: string
@@ -690,6 +780,25 @@ spec:
                         message: use printable ASCII characters without spaces
                         reason: FieldValueForbidden
                         rule: "!has(self.userNameClaim) || self.userNameClaim.matches('^[!-~]+$')"
+                      - message: "groupsClaim, tokenType, requiredClaims and fallbackUserNameClaim apply only to type oauth: remove them"
+                        reason: FieldValueForbidden
+                        rule: self.type == 'oauth' || !(has(self.groupsClaim) || has(self.tokenType) || has(self.requiredClaims) || has(self.fallbackUserNameClaim))
+                      - fieldPath: .fallbackUserNamePrefix
+                        message: "the prefix is for the names from fallbackUserNameClaim: set that too, or remove the prefix"
+                        reason: FieldValueForbidden
+                        rule: "!has(self.fallbackUserNamePrefix) || has(self.fallbackUserNameClaim)"
+                      - fieldPath: .fallbackUserNameClaim
+                        message: use printable ASCII characters without spaces
+                        reason: FieldValueForbidden
+                        rule: "!has(self.fallbackUserNameClaim) || self.fallbackUserNameClaim.matches('^[!-~]+$')"
+                      - fieldPath: .fallbackUserNamePrefix
+                        message: use printable ASCII characters without spaces
+                        reason: FieldValueForbidden
+                        rule: "!has(self.fallbackUserNamePrefix) || self.fallbackUserNamePrefix.matches('^[!-~]+$')"
+                      - fieldPath: .tokenType
+                        message: use printable ASCII characters without spaces
+                        reason: FieldValueForbidden
+                        rule: "!has(self.tokenType) || self.tokenType.matches('^[!-~]+$')"
                       - fieldPath: .ca
                         message: "ca applies only to the types oauth and tls, and to service-account with jwksUrl: remove it"
                         reason: FieldValueForbidden
@@ -728,6 +837,14 @@ spec:
                         message: "this is the API server's audience, so the brokers would get tokens that also work there: remove the field, or choose a name such as kafka.example.com"
                         reason: FieldValueForbidden
                         rule: self.type != 'service-account' || !has(self.audience) || !(self.audience.startsWith('https://kubernetes.default') || has(self.issuer) && self.audience == self.issuer)
+                      - fieldPath: .signIn
+                        message: people can sign in only at a listener of type oauth whose issuer is an https:// or http:// URL
+                        reason: FieldValueForbidden
+                        rule: "!has(self.signIn) || self.type == 'oauth' && has(self.issuer) && (self.issuer.startsWith('https://') || self.issuer.startsWith('http://'))"
+                      - fieldPath: .signIn
+                        message: caCertificates takes the certificates themselves in PEM format, without a private key
+                        reason: FieldValueForbidden
+                        rule: "!has(self.signIn) || !has(self.signIn.caCertificates) || self.signIn.caCertificates.contains('BEGIN CERTIFICATE') && !self.signIn.caCertificates.contains('PRIVATE KEY')"
                     bootstrap:
                       description: The bootstrap address and its Service.
                       properties:
