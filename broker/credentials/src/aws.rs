@@ -100,6 +100,10 @@ impl AwsLogin {
             assumed.external_id = option("awsRoleExternalId");
             role = Some(assumed);
             role_source(options)?
+        } else if option("awsRoleAccessKeyId").is_some() {
+            return Err(
+                "awsRoleAccessKeyId is only for assuming a role; add awsRoleArn, or use a profile".to_owned()
+            );
         } else if allows_default_source {
             KeySource::from_environment(variable)?
         } else {

@@ -42,6 +42,17 @@ const CLIENT_CREDENTIALS_GRANT: &str = "client_credentials";
 const JWT_BEARER_GRANT: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";
 const JWT_ASSERTION_TYPE: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
 const UNSECURED_LIFETIME_SECONDS: u64 = 3600;
+/// The options of Strimzi that decide whose token is used, and for what.
+const STRIMZI_IDENTITY_OPTIONS: [&str; 8] = [
+    "oauth.access.token",
+    "oauth.access.token.location",
+    "oauth.refresh.token",
+    "oauth.refresh.token.location",
+    "oauth.password.grant.username",
+    "oauth.client.id",
+    "oauth.audience",
+    "oauth.scope",
+];
 
 /// The parameters of a token request.
 type Form = Vec<(&'static str, Text)>;
@@ -71,6 +82,7 @@ struct Settings<'a> {
 
 impl Settings<'_> {
     fn token_source(&self) -> Result<Option<Arc<dyn TokenSource>>, KeyError> {
+        self.refuse_strimzi_variables()?;
         let lookup = self.options.lookup;
         options::class(lookup, "sasl.oauthbearer.jwt.validator.class", &VALIDATORS)?;
         let retriever = options::class(lookup, "sasl.oauthbearer.jwt.retriever.class", &RETRIEVERS)?;
@@ -104,6 +116,22 @@ impl Settings<'_> {
             .form
             .extend(self.strimzi("oauth.audience").map(|audience| ("audience", Text::from(audience))));
         Ok(Some(Arc::new(request)))
+    }
+
+    /// Strimzi's handler prefers these variables to its options, so ignoring one could log in as somebody else.
+    fn refuse_strimzi_variables(&self) -> Result<(), KeyError> {
+        for option in STRIMZI_IDENTITY_OPTIONS.into_iter().filter(|_| self.is_strimzi()) {
+            let variable = option.replace('.', "_").to_uppercase();
+            let Some(value) = (self.options.variable)(&variable).filter(|value| !value.is_empty()) else {
+                continue;
+            };
+            if self.options.entry.option(option) != Some(&value) {
+                let reason =
+                    format!("the variable {variable} is not read; unset it, and set the option {option}");
+                return Err(KeyError::new(JAAS, reason));
+            }
+        }
+        Ok(())
     }
 
     /// Says for whom the token is requested, and how the client proves its own identity.

@@ -17,6 +17,8 @@ use crate::{Settings, SignInError, Tokens};
 
 const DISCOVERY_PATH: &str = "/.well-known/openid-configuration";
 const ERROR_CODE_BYTES_MAX: usize = 64;
+/// The error codes that say nothing about the sign-in.
+const TEMPORARY_CODES: [&str; 2] = ["temporarily_unavailable", "server_error"];
 
 type Client = BasicClient<EndpointSet, EndpointNotSet, EndpointNotSet, EndpointNotSet, EndpointSet>;
 
@@ -147,7 +149,12 @@ impl Provider {
             _ => String::new(),
         };
         let issuer = &self.settings.issuer;
-        SignInError::Refused(format!("the identity provider {issuer} refused {subject} ({code}){hint}"))
+        let message = format!("the identity provider {issuer} refused {subject} ({code}){hint}");
+        if TEMPORARY_CODES.contains(&code) {
+            SignInError::Unavailable(message)
+        } else {
+            SignInError::Refused(message)
+        }
     }
 }
 
@@ -207,6 +214,21 @@ mod tests {
         });
         document[field] = value.into();
         Metadata::parse(document.to_string().as_bytes(), ISSUER)
+    }
+
+    #[test]
+    fn a_temporary_error_does_not_end_a_sign_in() {
+        let settings = Settings {
+            issuer: ISSUER.to_owned(),
+            client_id: "ottla".to_owned(),
+            scopes: Vec::new(),
+            ca_certificates: None,
+        };
+        let metadata = parse_with("issuer", ISSUER).unwrap();
+        let provider = Provider { transport: Transport::new(&settings), settings, metadata };
+
+        assert!(matches!(provider.refusal("it", "temporarily_unavailable"), SignInError::Unavailable(_)));
+        assert!(matches!(provider.refusal("it", "invalid_grant"), SignInError::Refused(_)));
     }
 
     #[test]

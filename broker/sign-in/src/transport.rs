@@ -8,6 +8,7 @@ use credentials::{ReloadingTls, TlsSettings};
 use http_client::header::HOST;
 use http_client::{Connection, Request, StatusCode};
 use oauth2::{AsyncHttpClient, HttpRequest, HttpResponse};
+use serde_json::Value;
 
 use crate::{Settings, SignInError};
 
@@ -59,7 +60,7 @@ impl Transport {
         let status = response.status();
         let refusals = [StatusCode::BAD_REQUEST, StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN];
         if status.is_success() || refusals.contains(&status) {
-            return Ok(response);
+            return Ok(response.map(with_numeric_durations));
         }
         Err(format!("status {} ({})", status.as_u16(), http_client::describe_status(&response)))
     }
@@ -72,11 +73,33 @@ impl Transport {
     }
 }
 
+/// Some providers, such as the first endpoint of Microsoft Entra, send seconds as strings.
+fn with_numeric_durations(body: Vec<u8>) -> Vec<u8> {
+    let Ok(Value::Object(mut fields)) = serde_json::from_slice(&body) else { return body };
+    for name in ["expires_in", "interval"] {
+        if let Some(seconds) = fields.get(name).and_then(|value| value.as_str()?.parse::<u64>().ok()) {
+            fields.insert(name.to_owned(), seconds.into());
+        }
+    }
+    Value::Object(fields).to_string().into_bytes()
+}
+
 impl<'a> AsyncHttpClient<'a> for Transport {
     type Error = SignInError;
     type Future = Pin<Box<dyn Future<Output = Result<HttpResponse, SignInError>> + Send + 'a>>;
 
     fn call(&'a self, request: HttpRequest) -> Self::Future {
         Box::pin(self.send(request))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn seconds_in_a_string_become_a_number() {
+        assert_eq!(with_numeric_durations(br#"{"expires_in":"60"}"#.to_vec()), br#"{"expires_in":60}"#);
+        assert_eq!(with_numeric_durations(b"<html>".to_vec()), b"<html>");
     }
 }

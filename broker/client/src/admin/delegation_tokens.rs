@@ -168,7 +168,7 @@ fn check(code: i16) -> Result<(), ClientError> {
             "set delegation.token.secret.key on every node, or spec.delegationTokens of the KafkaCluster"
         }
         ErrorCode::DelegationTokenRequestNotAllowed => {
-            "log in with SASL or a client certificate, and not with a delegation token"
+            "log in with SASL or a client certificate, and not with a delegation token or an OAuth token that has groups"
         }
         ErrorCode::DelegationTokenAuthorizationFailed => {
             "a token for another owner needs an ACL that allows CREATE_TOKENS on that user"

@@ -128,7 +128,7 @@ impl Profile {
             ));
         }
 
-        let session_token = settings.remove("aws_session_token");
+        let session_token = settings.remove("aws_session_token").filter(|token| !token.expose().is_empty());
         let mut required = |setting: &str| {
             settings.remove(setting).ok_or_else(|| {
                 format!("the profile '{name}' has no {setting}; check its name, and ~/.aws/credentials")

@@ -143,6 +143,7 @@ fn an_incomplete_source_is_refused() {
         ("", &[][..], "no AWS credentials are configured"),
         ("", &KEYS[..1], "the environment lacks AWS_SECRET_ACCESS_KEY"),
         ("awsAddDefaultProviders=false", &KEYS, "needs awsProfileName or awsRoleArn"),
+        ("awsRoleAccessKeyId=a awsRoleSecretAccessKey=b", &KEYS, "add awsRoleArn"),
         ("awsRoleArn=r awsRoleAccessKeyId=a", &KEYS, "set both awsRoleAccessKeyId"),
         ("awsRoleArn=r awsShouldUseFips=true", &KEYS, "the FIPS endpoint"),
         ("awsRoleArn=r awsStsRegion=\"example.com/\"", &KEYS, "awsStsRegion must be a region"),

@@ -112,3 +112,13 @@ fn what_would_give_another_token_or_check_it_is_refused() {
         assert!(error.contains(expected), "{text}: {error}");
     }
 }
+
+#[test]
+fn a_variable_that_strimzi_would_prefer_is_refused() {
+    let text = file(STRIMZI_HANDLER, CLIENT, &format!("{TOKEN_URL}=https://127.0.0.1:1"));
+    let properties = model::properties::parse(text.as_bytes()).unwrap();
+    let variable = |name: &str| (name == "OAUTH_PASSWORD_GRANT_USERNAME").then(|| "alice".to_owned());
+
+    let error = crate::ClientProperties::read_in(&properties, &variable).unwrap_err().to_string();
+    assert!(error.contains("set the option oauth.password.grant.username"), "{error}");
+}

@@ -50,15 +50,17 @@ pub fn xml_text<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
 /// The settings, by their lower-case names, of a section such as `default` or `profile shop` in `~/.aws/credentials` or
 /// `~/.aws/config`.
 pub fn profile_section(text: &str, section: &str) -> BTreeMap<String, Secret> {
+    const QUOTES: [char; 2] = ['"', '\''];
+
     let mut settings = BTreeMap::new();
     let mut is_inside = false;
     for line in text.lines().map(str::trim).filter(|line| !line.starts_with(['#', ';'])) {
         if let Some(header) = line.strip_prefix('[') {
-            let name = header.split(']').next().unwrap_or_default();
+            let name = header.split(']').next().unwrap_or_default().replace(QUOTES, "");
             is_inside = name.split_whitespace().eq(section.split_whitespace());
         } else if is_inside && let Some((name, value)) = line.split_once('=') {
             // What follows a value is a comment, because keys have no spaces.
-            let value = value.split_whitespace().next().unwrap_or_default();
+            let value = value.split_whitespace().next().unwrap_or_default().trim_matches(QUOTES);
             settings.insert(name.trim().to_lowercase(), value.into());
         }
     }

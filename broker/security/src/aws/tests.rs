@@ -82,4 +82,5 @@ fn a_profile_is_read_as_people_write_it() {
     let settings = profile_section(text, "profile shop");
     let settings: Vec<_> = settings.iter().map(|(name, value)| (name.as_str(), value.expose())).collect();
     assert_eq!(settings, [("a", "3="), ("b", "")]);
+    assert_eq!(profile_section("[profile \"my shop\"]\na='1'", "profile my shop")["a"].expose(), "1");
 }

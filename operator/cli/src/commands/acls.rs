@@ -10,7 +10,7 @@ use security::acl::{
 };
 use security::{Principal, Requester};
 
-use crate::operations::acls::{principal, row};
+use crate::operations::acls::{principal, row, user_or_group};
 use crate::session::connect::Connect;
 use crate::terminal::failure::{CommandError, CommandResult, note};
 use crate::terminal::output::{self, OutputArgs, View};
@@ -64,10 +64,10 @@ pub struct Change {
     #[command(flatten)]
     connect: Connect,
     /// A principal to allow, such as shop or User:CN=shop; may be repeated
-    #[arg(long, value_name = "PRINCIPAL", value_parser = principal)]
+    #[arg(long, value_name = "PRINCIPAL", value_parser = user_or_group)]
     allow: Vec<String>,
     /// A principal to deny; may be repeated
-    #[arg(long, value_name = "PRINCIPAL", value_parser = principal)]
+    #[arg(long, value_name = "PRINCIPAL", value_parser = user_or_group)]
     deny: Vec<String>,
     /// Operations, such as read, write, describe or all, separated by commas
     #[arg(long, value_delimiter = ',')]
@@ -108,7 +108,7 @@ pub struct List {
     #[command(flatten)]
     connect: Connect,
     /// Only the ACLs that name this principal
-    #[arg(long, value_parser = principal)]
+    #[arg(long, value_parser = user_or_group)]
     principal: Option<String>,
     #[command(flatten)]
     resources: Resources,
@@ -283,6 +283,12 @@ mod tests {
             ["READ TOPIC", "DESCRIBE TOPIC", "READ GROUP"]
                 .map(|right| format!("ALLOW User:shop from 0:0:0:0:0:0:0:1 to {right}:PREFIXED:shop."))
         );
+    }
+
+    #[test]
+    fn an_acl_can_name_a_group() {
+        assert!(acls("--allow Group:ops --deny Group:guests --operation read --topic a").is_ok());
+        assert!(user_or_group("Group:").is_err() && user_or_group("Role:ops").is_err());
     }
 
     #[test]

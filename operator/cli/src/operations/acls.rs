@@ -18,6 +18,15 @@ pub fn principal(text: &str) -> Result<String, String> {
     }
 }
 
+/// Parses the principal of an ACL, which can also be a group of an identity provider.
+pub fn user_or_group(text: &str) -> Result<String, String> {
+    match text.strip_prefix("Group:") {
+        Some("") => Err("the group's name is empty".to_owned()),
+        Some(_) => Ok(text.to_owned()),
+        None => principal(text),
+    }
+}
+
 /// An ACL as `ottla acls list` prints it.
 pub fn row(acl: &Acl) -> Row {
     let fields = [

@@ -4,7 +4,7 @@
 //! it. A thread of each command keeps that file fresh.
 //!
 //! A provider may accept each refresh token only once, and end the sign-in if it sees one again. So a command reads,
-//! refreshes and writes under a lock that all commands share, and does not exit in between.
+//! refreshes and writes under a lock that all commands share, and only a signal ends it in between.
 
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::time::{Duration, UNIX_EPOCH};
@@ -106,12 +106,18 @@ impl SavedSignIn {
             match self.refresh(RUNNING_SHARE) {
                 Ok(current) => tokens = current,
                 // The brokers close the connections when the token expires, without saying why.
-                Err(failure) => return note(&format!("warning: {}", failure.message)),
+                Err(failure) if self.has_ended() => return note(&format!("warning: {}", failure.message)),
+                // The refresh token outlives an outage of the provider.
+                Err(_) => {}
             }
             if tokens.is_older_than(RUNNING_SHARE) {
                 std::thread::sleep(RETRY_INTERVAL);
             }
         }
+    }
+
+    fn has_ended(&self) -> bool {
+        matches!(self.read(), Ok(None))
     }
 
     /// Returns valid tokens. They are refreshed after `share` of their lifetime, if the provider is available.
