@@ -388,6 +388,7 @@ impl<E: Env> Fetcher<E> {
                     min_bytes: config.fetch_bytes_min,
                     max_bytes: config.fetch_bytes_max,
                     isolation_level: config.isolation as i8,
+                    rack_id: model::zones::LEADERS_ONLY_RACK.to_owned(),
                     topics,
                     ..Default::default()
                 };

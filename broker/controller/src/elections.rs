@@ -10,7 +10,7 @@ use wire::{ElectLeadersRequest, ElectLeadersResponse};
 
 use crate::decision::{PARTITIONS_NAMED_MAX, RECORDS_PER_REQUEST_MAX, outcome_fields};
 use crate::partition_change::{Election, PartitionTarget, TopicRules, can_lead, change_partition};
-use crate::{ApiError, Context, Decision, VersionedRecord};
+use crate::{ApiError, Context, Decision, LeaderZone, VersionedRecord};
 
 /// The most leader changes in one periodic election, as in Kafka.
 const LEADERS_MOVED_MAX: usize = 1000;
@@ -117,7 +117,7 @@ pub(crate) fn decide_balance_leaders(context: &Context<'_>) -> Decision<bool> {
     elect_periodically(
         context,
         |_| Some(Election::Preferred),
-        |partition| partition.replicas.first() != Some(&partition.leader),
+        |partition, zone| zone.preferred_leader(&partition.replicas) != Some(partition.leader),
     )
 }
 
@@ -127,19 +127,22 @@ pub(crate) fn decide_elect_unclean_leaders(context: &Context<'_>) -> Decision<bo
     elect_periodically(
         context,
         |rules| Some(rules.election).filter(|election| *election == Election::Unclean),
-        |partition| !partition.is_available(),
+        |partition, _| !partition.is_available(),
     )
 }
 
 fn elect_periodically(
     context: &Context<'_>,
     election: impl Fn(&TopicRules) -> Option<Election>,
-    needs_leader: impl Fn(&PartitionRegistration) -> bool,
+    needs_leader: impl Fn(&PartitionRegistration, LeaderZone<'_>) -> bool,
 ) -> Decision<bool> {
     let mut records = Vec::new();
     for topic in context.image.topics.by_id.values() {
         let mut rules = None;
-        for (index, partition) in topic.partitions.iter().filter(|(_, partition)| needs_leader(partition)) {
+        let zone = LeaderZone::for_topic(context.image, &topic.name);
+        for (index, partition) in
+            topic.partitions.iter().filter(|(_, partition)| needs_leader(partition, zone))
+        {
             let rules = *rules.get_or_insert_with(|| TopicRules::for_topic(context, &topic.name));
             let Some(election) = election(&rules) else { break };
             let target = PartitionTarget::from_registration(partition);
@@ -263,8 +266,9 @@ fn elect(
         return reject(unknown, format!("topic '{}' has no partition {index}", topic.name));
     };
 
+    let zone = LeaderZone::for_topic(context.image, &topic.name);
     let is_satisfied = match election {
-        Election::Preferred => partition.replicas.first() == Some(&partition.leader),
+        Election::Preferred => zone.preferred_leader(&partition.replicas) == Some(partition.leader),
         Election::Clean | Election::Unclean => partition.is_available(),
     };
     if is_satisfied {

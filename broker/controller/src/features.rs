@@ -23,6 +23,9 @@ pub const TRANSACTION_FEATURE: &str = "transaction.version";
 /// In a registration, says that the broker serves share and streams groups. Earlier versions advertise their features too.
 pub const GROUP_KINDS_FEATURE: &str = "ottla.group.kinds.version";
 
+/// In a registration, says that the broker loads the packs of the bucket transport. It is never finalized.
+pub const TRANSPORT_FEATURE: &str = "ottla.transport.version";
+
 /// In a registration, its highest level says how the broker acknowledges writes. It is never finalized.
 pub const DURABILITY_FEATURE: &str = "ottla.durability.version";
 /// The level of [`DURABILITY_FEATURE`] without `ottla.durability=fsync`.

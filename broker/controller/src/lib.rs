@@ -24,6 +24,7 @@ mod elections;
 mod eligible_leaders;
 mod features;
 mod heartbeats;
+mod leader_zone;
 mod loggers;
 mod mirror;
 mod partition_change;
@@ -66,10 +67,11 @@ pub use directories::decide_assign_replicas_to_dirs;
 pub use elections::{decide_elect_leaders, failed_election};
 pub use features::{
     DURABILITY_FEATURE, FSYNC_LEVEL, GROUP_KINDS_FEATURE, KRAFT_VERSION_FEATURE, REPLICATION_LEVEL,
-    TRANSACTION_FEATURE, UnsupportedFeature, check_finalized_features, check_group_kinds,
+    TRANSACTION_FEATURE, TRANSPORT_FEATURE, UnsupportedFeature, check_finalized_features, check_group_kinds,
     decide_update_features, runs_with_fsync, supported_features,
 };
 pub use heartbeats::Heartbeats;
+pub use leader_zone::LeaderZone;
 pub use loggers::{LOG_LEVEL_KEY, LOGGERS, LogLevel, LogLevels, ROOT_LOGGER, TargetLevels};
 pub use mirror::{MIRROR_FEATURE, MIRROR_FEATURE_LEVEL, decide_alter_mirror_topics, describe_mirror_topics};
 pub use partitions::decide_create_partitions;

@@ -13,6 +13,7 @@
 //!    With `ottla.durability=fsync`, a member is elected to compare the logs as soon as two replicas are back. The absent
 //!    members stay in the last known ELR, so it still waits for them unless the others prove that they have lost nothing.
 //!    An unclean election gives them up, and compares the logs of all replicas that are back.
+//!    With `ottla.leader.zone`, the replicas in that zone count as the first.
 //! 4. Without ELR (feature level 0), the last in-sync replica stays in the ISR instead, so that it remains known.
 
 use std::collections::BTreeSet;
@@ -23,7 +24,7 @@ use wire::PartitionChangeRecord;
 
 use crate::config::topic_settings;
 use crate::placement::new_replica_directory;
-use crate::{Context, VersionedRecord};
+use crate::{Context, LeaderZone, VersionedRecord};
 
 /// The first PartitionChangeRecord with the directories of replicas.
 const DIRECTORIES_VERSION: i16 = 1;
@@ -179,19 +180,20 @@ fn elect(
     partition: &PartitionRegistration,
     target: &PartitionTarget,
     (elr, last_known_elr): (&[NodeId], &[NodeId]),
-    election: Election,
+    (election, zone): (Election, LeaderZone<'_>),
     can_lead: impl Fn(NodeId) -> bool,
     may_return: impl Fn(NodeId) -> bool,
 ) -> Option<Elected> {
     let candidates = if target.isr.is_empty() { elr } else { &target.isr };
     mistakes::inject!(ElectionIgnoresEligibleReplicas => let candidates = &target.isr[..]);
     let is_clean_candidate = |id: &NodeId| candidates.contains(id) && can_lead(*id);
-    let preferred = target.replicas.first().copied().filter(|_| election == Election::Preferred);
+    let ranked = zone.rank(&target.replicas);
+    let preferred = ranked.first().copied().filter(|_| election == Election::Preferred);
     mistakes::inject!(PreferredLeaderNeedNotBeInSync if preferred.is_some_and(&can_lead) => return preferred.map(|leader| Elected { leader, is_unclean: false }));
     let clean = preferred
         .filter(is_clean_candidate)
         .or_else(|| Some(partition.leader).filter(is_clean_candidate))
-        .or_else(|| target.replicas.iter().copied().find(is_clean_candidate));
+        .or_else(|| ranked.iter().copied().find(is_clean_candidate));
     if let Some(leader) = clean {
         return Some(Elected { leader, is_unclean: false });
     }
@@ -240,7 +242,8 @@ pub(crate) fn change_partition(
         target.abandoned != Some(id)
             && (is_registering || broker.is_some_and(|broker| broker.has_online_replica(partition)))
     };
-    let elected = elect(partition, &target, (&elr, &last_known_elr), election, &can_lead, may_return);
+    let zone = LeaderZone::for_topic(context.image, &topic.name);
+    let elected = elect(partition, &target, (&elr, &last_known_elr), (election, zone), &can_lead, may_return);
     let comparer = if elected.is_none() && rules.has_elr {
         early_comparer(&target, &last_known_elr, |id| can_lead(id) && has_fsync(context, id))
     } else {

@@ -1,6 +1,6 @@
 //! Replica placement for new partitions.
 //!
-//! Leaders are assigned round-robin over the active brokers. Followers prefer racks that the partition does not use yet,
+//! Leaders are assigned round-robin over the active brokers, or those in the topic's leader zone. Followers prefer racks that the partition does not use yet,
 //! then active brokers, then the brokers after the leader in the ring. The ring is shifted by one after each round of
 //! leaders, so that one leader's partitions have different followers. Followers are then replaced until the brokers have equal
 //! shares of the topic. Its existing partitions count in both steps.
@@ -8,7 +8,7 @@
 use image::{BrokerRegistration, MetadataImage};
 use model::{ErrorCode, NodeId, Uuid};
 
-use crate::ApiError;
+use crate::{ApiError, LeaderZone};
 
 /// Replicas for `count` new partitions of `topic`, the preferred leader first. `random` picks the
 /// starting broker and the first shift, so that small topics differ in their leaders and followers.
@@ -22,12 +22,30 @@ pub(crate) fn place(
     replication_factor: i16,
     random: &mut dyn FnMut() -> u64,
 ) -> Result<Vec<Vec<NodeId>>, ApiError> {
+    place_with_zone(image, topic, LeaderZone::for_topic(image, topic), count, replication_factor, random)
+}
+
+/// [`place`] for a new topic, whose configs are not in the image yet.
+pub(crate) fn place_with_zone(
+    image: &MetadataImage,
+    topic: &str,
+    zone: LeaderZone<'_>,
+    count: usize,
+    replication_factor: i16,
+    random: &mut dyn FnMut() -> u64,
+) -> Result<Vec<Vec<NodeId>>, ApiError> {
     let brokers = interleaved_by_rack(image);
     let reject = |why: String| {
         let message = format!("replication factor {replication_factor} is not possible: {why}");
         Err(ApiError::new(ErrorCode::InvalidReplicationFactor, message))
     };
-    let leaders: Vec<usize> = (0..brokers.len()).filter(|index| brokers[*index].is_active()).collect();
+
+    let mut leaders: Vec<usize> = (0..brokers.len()).filter(|index| brokers[*index].is_active()).collect();
+    let is_in_zone = |index: &usize| zone.contains(brokers[*index].id);
+    if leaders.iter().any(is_in_zone) {
+        leaders.retain(is_in_zone);
+    }
+
     let Ok(factor @ 1..) = usize::try_from(replication_factor) else {
         return reject("it must be positive".into());
     };

@@ -15,7 +15,7 @@ use wire::{
 use crate::config::{broker_settings, validate_topic_configs};
 use crate::mirror::check_mark;
 use crate::partitions::{check_manual_assignment, partition_record};
-use crate::placement::place;
+use crate::placement::place_with_zone;
 use crate::topic_policies::PolicyCheck;
 use crate::{ApiError, Context, Decision, VersionedRecord};
 
@@ -292,7 +292,10 @@ fn replicas_of_new_topic(
             return reject(ErrorCode::InvalidPartitions, message);
         }
     };
-    place(context.image, &topic.name, usize::try_from(count).unwrap_or(0), factor, random)
+
+    let zone_config = topic.configs.iter().rfind(|config| config.name == model::zones::LEADER_ZONE_KEY);
+    let zone = crate::LeaderZone::new(context.image, zone_config.and_then(|config| config.value.as_deref()));
+    place_with_zone(context.image, &topic.name, zone, usize::try_from(count).unwrap_or(0), factor, random)
 }
 
 /// Deletes topics by name or by id. `version` is the request's: TOPIC_DELETION_DISABLED exists from version 3.

@@ -130,6 +130,16 @@ mistakes! {
         DeletedRecordsStayAtFollowers
         /// A duplicate batch is acknowledged although its first copy is not committed yet.
         RepeatedBatchIsAnsweredAtOnce
+        /// A follower skips a reference to a batch that it does not hold, and appends the batches behind it.
+        UnresolvedReferenceIsSkipped
+        /// A leader repeats a reference that the follower could not resolve.
+        ReferenceIsSentAgain
+        /// A leader keeps the notes of packed batches that its log has lost.
+        NotesOutliveTheirBatches
+        /// A batch that travels directly is appended before an earlier one of its connection that waits for its pack.
+        DirectBatchOvertakesAPack
+        /// A closed connection's requests with acks=0 are dropped while they wait for a pack.
+        WaitingWritesEndWithTheirConnection
         /// An ISR change that the controller may have applied is treated as rejected.
         UnansweredIsrChangeIsRefused
         /// The high watermark advances while the ISR is smaller than min.insync.replicas.

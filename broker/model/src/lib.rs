@@ -16,6 +16,7 @@ mod subnet;
 mod time;
 mod uuid;
 pub mod volume_failure;
+pub mod zones;
 
 pub use config_value::{ConfigType, ConfigValue};
 pub use error_code::ErrorCode;

@@ -1,10 +1,11 @@
-//! An IP subnet in CIDR notation, as the host of an ACL (KIP-1276).
+//! An IP subnet in CIDR notation, as the host of an ACL (KIP-1276) and in the table of clients' zones.
 
+use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
 /// The addresses with a common prefix, including the first and the last one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Subnet {
     address: IpAddr,
     prefix_bits: u32,
@@ -18,6 +19,36 @@ pub struct InvalidSubnet(String);
 impl Subnet {
     /// The lowest `metadata.version` at which every node matches subnets: 4.4-IV1.
     pub const METADATA_VERSION_MIN: i16 = 32;
+
+    /// The subnet of this prefix length that contains `address`; `None` if the address is shorter than the prefix.
+    pub fn around(address: IpAddr, prefix_bits: u32) -> Option<Self> {
+        let address = match address.to_canonical() {
+            IpAddr::V4(address) => {
+                let mask = u32::MAX.unbounded_shl(Ipv4Addr::BITS.checked_sub(prefix_bits)?);
+                Ipv4Addr::from_bits(address.to_bits() & mask).into()
+            }
+            IpAddr::V6(address) => {
+                let mask = u128::MAX.unbounded_shl(Ipv6Addr::BITS.checked_sub(prefix_bits)?);
+                Ipv6Addr::from_bits(address.to_bits() & mask).into()
+            }
+        };
+        Some(Self { address, prefix_bits })
+    }
+
+    /// The same subnet, written with its first address. Only such subnets can be compared.
+    pub fn normalized(self) -> Self {
+        Self::around(self.address, self.prefix_bits).unwrap_or(self)
+    }
+
+    /// The length of its prefix.
+    pub fn prefix_bits(self) -> u32 {
+        self.prefix_bits
+    }
+
+    /// Whether all addresses of `other` are in this subnet.
+    pub fn covers(self, other: Self) -> bool {
+        self.prefix_bits <= other.prefix_bits && self.contains(other.address)
+    }
 
     /// Whether an address is in the subnet. One of the other IP version never is.
     pub fn contains(self, address: IpAddr) -> bool {
@@ -39,6 +70,12 @@ impl Subnet {
             (parse_v4(address)?.into(), Ipv4Addr::BITS)
         };
         (prefix_bits <= bits_max).then_some(Self { address, prefix_bits })
+    }
+}
+
+impl fmt::Display for Subnet {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.address, self.prefix_bits)
     }
 }
 

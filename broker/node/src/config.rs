@@ -7,6 +7,7 @@ mod memory;
 mod peer_domain;
 mod remote;
 mod security;
+mod transport;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -21,6 +22,7 @@ pub use self::logging::Loggers;
 pub use self::memory::MemoryConfig;
 pub use self::remote::{RemoteConfig, RestoreConfig};
 pub use self::security::{ClientTrust, ListenerSecurity, QuotaWindows, SecurityConfig};
+pub use self::transport::TransportConfig;
 
 /// The address of a controller listener.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -287,6 +289,8 @@ pub struct NodeConfig {
     pub security: SecurityConfig,
     /// `None` without a bucket.
     pub remote: Option<RemoteConfig>,
+    /// `None` without `ottla.transport.enable`.
+    pub transport: Option<TransportConfig>,
     /// The limits that follow from the memory limit.
     pub memory: MemoryConfig,
     /// The log levels, which change at run time.
@@ -374,6 +378,7 @@ impl NodeConfig {
             bootstrap_controllers: Vec::new(),
             cluster: ClusterConfig::default(),
             remote: None,
+            transport: None,
             security: SecurityConfig::default(),
             memory: MemoryConfig::default(),
             loggers: Loggers::default(),

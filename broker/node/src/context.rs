@@ -8,9 +8,10 @@ mod stall_lock;
 mod turn;
 
 use std::future::poll_fn;
+use std::net::IpAddr;
 use std::pin::pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::task::Poll;
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ use controller::config::{BrokerSetting, NodeConfigs, SettingValue};
 use env::Env;
 use futures::FutureExt;
 use futures::future::BoxFuture;
-use image::MetadataImage;
+use image::{BrokerRegistration, MetadataImage};
 use model::{BrokerEpoch, TimestampMs, Uuid};
 use security::audit::{AuditLog, Origin};
 use tokio::sync::{Notify, oneshot, watch};
@@ -40,6 +41,8 @@ pub(crate) struct NodeContext<E: Env> {
     pub(crate) config: NodeConfig,
     /// The keys that can change at run time.
     pub(crate) dynamic: watch::Sender<DynamicConfig>,
+    /// Whether `dynamic` has zones of clients. Reading this takes no lock that all requests would share.
+    has_client_zones: AtomicBool,
     pub(crate) metrics: Arc<Metrics>,
     pub(crate) audit: Arc<AuditLog>,
     /// The topic policies of the published image. The active controller has its own, and never waits for these.
@@ -59,9 +62,11 @@ pub(crate) struct NodeContext<E: Env> {
 
 impl<E: Env> NodeContext<E> {
     pub(crate) fn new(env: E, config: NodeConfig, cluster_id: String) -> Self {
+        let dynamic = DynamicConfig::new(&config, &MetadataImage::default());
         Self {
             incarnation_id: Uuid::from_random(|| env.random_u64()),
-            dynamic: watch::Sender::new(DynamicConfig::new(&config, &MetadataImage::default())),
+            has_client_zones: AtomicBool::new(!dynamic.client_zones.is_empty()),
+            dynamic: watch::Sender::new(dynamic),
             expiry_clock: ExpiryClock::new(&env),
             audit: Arc::new(audit_log(env.clone(), &config, &cluster_id)),
             env,
@@ -79,6 +84,31 @@ impl<E: Env> NodeContext<E> {
 
     pub(crate) fn cluster_id(&self) -> &str {
         &self.cluster_id
+    }
+
+    /// Applies the dynamic configs of `image`.
+    pub(crate) fn reconfigure(&self, image: &MetadataImage) {
+        let now = DynamicConfig::new(&self.config, image);
+        self.has_client_zones.store(!now.client_zones.is_empty(), Ordering::Relaxed);
+        self.dynamic.send_if_modified(|known| std::mem::replace(known, now) != *known);
+    }
+
+    /// The zone that `ottla.client.zones` gives an address.
+    pub(crate) fn zone_of(&self, address: IpAddr) -> Option<Arc<str>> {
+        if !self.has_client_zones.load(Ordering::Relaxed) {
+            return None;
+        }
+        self.dynamic.borrow().client_zones.find(address).cloned()
+    }
+
+    /// Whether consumers are sent to a follower in their zone (KIP-392).
+    pub(crate) fn has_follower_reads(&self) -> bool {
+        self.config.has_rack_aware_replica_selector || self.has_client_zones.load(Ordering::Relaxed)
+    }
+
+    /// Whether both this node and `other` have a rack, and those differ.
+    pub(crate) fn is_in_other_zone(&self, other: &BrokerRegistration) -> bool {
+        self.config.rack.is_some() && other.rack.is_some() && other.rack != self.config.rack
     }
 
     /// The [time](expiry_clock) with which to compare the stored timestamp of something that is kept for `lifetime`.

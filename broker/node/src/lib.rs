@@ -7,6 +7,7 @@
 //! | `lifecycle` | [`Node`] | start, registration, heartbeats and shutdown; builds and connects the other parts |
 //! | `handlers` | `Router` | one handler for each API, its permissions and its audit events |
 //! | `network` | `SocketServer` | listeners, connections, SASL, dispatch and throttling |
+//! | `transport` | `Transport` | carries batches to followers in other zones through a bucket |
 //! | `backup` | `Backup` | recovery points, and the restore from one |
 //! | `coordinators` | `Coordinators` | the coordinator runtime, groups and producer ids |
 //! | `replicas` | `ReplicaManager` | partitions, fetchers, ISR updates, truncation, fetches and repair |
@@ -29,18 +30,21 @@ mod raft;
 mod remote;
 mod replicas;
 mod shares;
+mod transport;
 
 pub use config::{
     AuditConfig, ClientTrust, ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig,
     ListenerRole, ListenerSecurity, Loggers, MemoryConfig, NodeConfig, PeerDomain, QuotaWindows,
     REQUEST_MEMORY_BYTES_DEFAULT, RemoteConfig, RestoreConfig, SecurityConfig, SecurityProtocol,
+    TransportConfig,
 };
 pub use context::NodeFailure;
 pub use coordinators::GroupPositions;
 pub use lifecycle::{ClusterView, LogDirView, Node, NodeView, PartitionView, RecordFailure, StartError};
 pub use metrics::{
-    ApiMetrics, Counter, DeadLetterMetrics, Durations, Gauge, Metrics, PauseHistogram, Phase, RemoteMetrics,
-    RemoteRequests, RequestTimes, Traffic, TrafficCounters, TrafficCounts, UserCounters, UserMetrics,
+    ApiMetrics, Counter, DeadLetterMetrics, Durations, Fallback, Gauge, Metrics, PauseHistogram, Phase,
+    RemoteMetrics, RemoteRequests, RequestTimes, Traffic, TrafficCounters, TrafficCounts, TransportMetrics,
+    UserCounters, UserMetrics,
 };
 pub use network::MemoryPoolView;
 pub use raft::{MetadataLogError, QuorumRole, QuorumState};

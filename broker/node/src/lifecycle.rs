@@ -267,6 +267,7 @@ impl<E: Env> Node<E> {
         broker.replicas.start();
         broker.coordinators.start();
         broker.backup.iter().for_each(|backup| backup.start());
+        broker.transport.iter().for_each(|transport| transport.start());
         self.context.spawn_reserved("heartbeat", Arc::clone(&self.membership).heartbeat_loop());
         self.context.spawn_periodic("retry", RETRY_INTERVAL, &broker.replicas, |replicas| async move {
             replicas.truncations.retry().await;

@@ -1,6 +1,7 @@
 //! A node's metrics, as plain atomics. `server` names and exports them.
 
 mod request_times;
+mod transport;
 mod users;
 
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
@@ -10,6 +11,7 @@ use model::{NodeId, PartitionIndex};
 use wire::{ApiKey, MetadataRecord};
 
 pub use request_times::{Durations, Phase, RequestTimes};
+pub use transport::{Fallback, TransportMetrics};
 pub use users::{UserCounters, UserMetrics};
 
 /// The number of versions counted separately per API. All of Kafka's versions are lower.
@@ -80,6 +82,18 @@ pub enum Traffic {
     LeaderBytesOut,
     /// Bytes of record batches that followers were sent.
     ReplicationBytesOut,
+    /// Bytes that producers in another zone sent.
+    CrossZoneBytesIn,
+    /// Bytes that consumers in another zone were sent.
+    CrossZoneBytesOut,
+    /// Bytes that followers in another zone were sent.
+    CrossZoneReplicationBytes,
+    /// Bytes that producers whose zone is not known sent to a broker with a rack.
+    UnknownZoneBytesIn,
+    /// The same for consumers.
+    UnknownZoneBytesOut,
+    /// Bytes for which followers were sent references, because they had them from the bucket.
+    PackedBytes,
     /// Bytes of record batches that were refused.
     BytesRejected,
     /// Partitions in produce requests.
@@ -200,6 +214,8 @@ pub struct Metrics {
     pub users: UserMetrics,
     /// Tiered storage.
     pub remote: RemoteMetrics,
+    /// The bucket transport.
+    pub transport: TransportMetrics,
     /// Fetches that wait for data.
     pub waiting_fetches: Gauge,
     /// Followers' fetches that waited for request memory for half a second or longer.
@@ -247,6 +263,7 @@ impl Default for Metrics {
             traffic: TrafficCounters::default(),
             users: UserMetrics::default(),
             remote: RemoteMetrics::default(),
+            transport: TransportMetrics::default(),
             waiting_fetches: Gauge::default(),
             delayed_replica_fetches: Counter::default(),
             connections: Gauge::default(),

@@ -13,8 +13,10 @@ mod frame_reader;
 mod listener;
 mod memory;
 mod peer;
+mod redirects;
 mod scram_credentials;
 mod timeline;
+mod turns;
 
 use std::sync::Arc;
 
@@ -38,6 +40,7 @@ pub use memory::MemoryPoolView;
 pub(crate) use memory::{Demand, RequestMemoryShare};
 pub(crate) use peer::{Peer, PeerKind, names_other_broker};
 pub(crate) use scram_credentials::ScramCredentials;
+pub(crate) use turns::Turn;
 
 /// Says whether a principal has the right to make the requests of a node.
 pub(crate) type NodeRights = Box<dyn Fn(&Requester) -> bool + Send + Sync>;

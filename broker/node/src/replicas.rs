@@ -11,6 +11,7 @@
 //! | Giving replicas the roles in the metadata | [`assignment`] |
 //! | Leading: serving fetches and maintaining the ISR | [`read`], [`fetch_session`], [`purgatory`], [`isr`] |
 //! | Following | [`fetcher`], [`truncation`] |
+//! | Replicating batches that came through the bucket | [`packed`] |
 //! | Getting lost or corrupt records back | [`longest_log`], [`remote_recovery`], [`repair`] |
 //!
 //! Two rules shape all of them. Work that serves many partitions skips one whose disk is stalled, and returns to it
@@ -25,6 +26,7 @@ mod fetcher;
 mod fsync_proofs;
 mod isr;
 mod longest_log;
+mod packed;
 mod partition;
 mod peers;
 mod purgatory;
@@ -64,6 +66,7 @@ pub(crate) use fetch_params::{
 };
 pub(crate) use fetch_session::{Activity, FetchContext, PartitionResult, SessionRequest, SessionResponse};
 pub(crate) use fetcher::fetchers_per_leader;
+pub(crate) use packed::{HeldBatches, PackPlace};
 pub(crate) use partition::{Acks, LeaderAppend, Partition, PartitionError};
 pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST, LATEST_TIERED, PROVEN_END, connect_to_broker};
 pub(crate) use purgatory::{FetchWaiter, WaiterList};
@@ -94,6 +97,7 @@ pub(crate) struct ReplicaManager<E: Env> {
     pub(crate) started_at: Instant,
     /// The bytes that consumers were sent from partitions that this broker follows.
     pub(crate) follower_bytes_out: Counter,
+    pub(crate) held: Arc<HeldBatches>,
     fetchers: Arc<FetcherManager<E>>,
     isr: Arc<IsrUpdater<E>>,
     pub(crate) fsync_proofs: Arc<FsyncProofs<E>>,
@@ -112,6 +116,7 @@ impl<E: Env> ReplicaManager<E> {
         let remote_recovery =
             remote.as_ref().map(|remote| RemoteRecovery::new(&node, &metadata, &logs, remote, &truncations));
         let fsync_proofs = Arc::new(FsyncProofs::new(&node, &logs));
+        let held = Arc::default();
 
         Self {
             fetch_sessions: FetchSessions::new(
@@ -120,7 +125,15 @@ impl<E: Env> ReplicaManager<E> {
             ),
             leader_throttle: ReplicationThrottle::for_leader(&node, &metadata),
             restore_throttle: ReplicationThrottle::for_restores(&node, &metadata),
-            fetchers: Arc::new(FetcherManager::new(&node, &metadata, &logs, remote.clone(), &truncations)),
+            fetchers: Arc::new(FetcherManager::new(
+                &node,
+                &metadata,
+                &logs,
+                remote.clone(),
+                &truncations,
+                &held,
+            )),
+            held,
             isr: Arc::new(IsrUpdater::new(&node, &metadata, &logs, controller)),
             log_comparison: Arc::new(LogComparison::new(
                 &node,

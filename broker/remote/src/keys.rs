@@ -24,6 +24,8 @@ pub const POINTS: &str = "points/";
 pub const SECRETS: &str = "secrets/";
 /// The folder of the objects with which brokers test the store.
 pub const PROBES: &str = "probes/";
+/// The folder of the bucket transport, which holds nothing that is needed.
+pub const PACKS: &str = "packs/";
 /// The [`Head`](crate::Head), in a partition's folder.
 pub const HEAD: &str = "head";
 /// The [`Head`](crate::Head) from which a takeover has discarded records, in a partition's folder.
@@ -37,6 +39,11 @@ pub const CONFLICT: &str = "conflict-";
 /// An object whose existence says that a leader found the head with this random number to contradict its log.
 pub fn conflict(folder: &str, head_random: u64) -> String {
     format!("{folder}{CONFLICT}{head_random:016x}")
+}
+
+/// A pack of the bucket transport. `hour` counts from 1970.
+pub fn pack(hour: i64, broker: i32, id: i64) -> String {
+    format!("{PACKS}{hour}/{broker}-{id:016x}")
 }
 
 /// A recovery point's folder.

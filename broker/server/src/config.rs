@@ -29,6 +29,7 @@ mod remote;
 mod security;
 #[cfg(test)]
 mod tests;
+mod transport;
 mod unknown_keys;
 mod workers;
 
@@ -137,6 +138,7 @@ impl Settings {
         let listeners = listeners::read(&entries, only_role, listeners::local_host_name)?;
         let (config, security) = security::read(&entries, &listeners, &mut remarks)?;
         let mut node = node_config(&entries, node_id, only_role, listeners, config, memory)?;
+        node.transport = transport::read(&entries, remote.as_ref(), memory, &mut remarks)?;
         node.remote = remote;
         if entries.is_given("queued.max.request.bytes") && !entries.has_default("queued.max.request.bytes") {
             node.memory.arriving_request_bytes =
@@ -263,6 +265,7 @@ fn node_config(
         security,
         memory: memory::node_limits(entries, budget),
         remote: None,
+        transport: None,
         loggers: node::Loggers::default(),
         audit: node::AuditConfig { policy: audit_policy(entries)?, sink: None },
     })

@@ -28,6 +28,7 @@ mod share_groups;
 mod tests;
 mod topic_policies;
 mod workers;
+mod zones;
 
 pub use request_times::RecentTimes;
 pub use workers::{WorkerIdle, WorkerLoad};
@@ -92,6 +93,7 @@ pub fn render(sources: &Sources<'_>) -> String {
     log_dirs::write(&mut text, view);
     remote::write(&mut text, view, &metrics.remote);
     backup::write(&mut text, view);
+    zones::write(&mut text, view, &metrics.transport);
     controller(&mut text, view, metrics);
     topic_policies::write(&mut text, view);
     clients::write(&mut text, view, metrics);

@@ -224,6 +224,7 @@ fn values(key: &ConfigKey) -> String {
         Valid::GzipLevel => "1 to 9, -1".to_owned(),
         Valid::ThrottledReplicas => "`*`, or partition:broker pairs".to_owned(),
         Valid::LogLevels => "levels and logger=level pairs".to_owned(),
+        Valid::ClientZones => "ZONE=SUBNET,…;…".to_owned(),
         Valid::OffsetReset => "earliest, latest, by_duration:…".to_owned(),
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use env::{Disk, Env};
 use model::{NodeId, Uuid};
-use node::{Node, NodeConfig, RestoreConfig};
+use node::{Node, NodeConfig, RestoreConfig, Traffic};
 use sim_world::{Host, Objects, SimBucket, SimEnv, World};
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
 
@@ -46,6 +46,10 @@ pub(crate) struct Cluster {
     brokers_count: usize,
     agreement: Agreement,
     pub(crate) bucket: Option<SimBucket>,
+    /// The bucket of the transport, which fails independently of the other.
+    pub(crate) packs: Option<SimBucket>,
+    /// Whether any follower has been sent a reference to a batch in a pack.
+    has_sent_references: Arc<AtomicBool>,
     /// Whether all faults have ended, and the cluster has recovered. Nothing holds memory for long then, so a follower's
     /// fetch that waits for it shows a deadlock.
     is_healed: Arc<AtomicBool>,
@@ -92,6 +96,8 @@ impl Cluster {
             brokers_count: plan.brokers().count(),
             agreement: agreement.clone(),
             bucket: plan.is_tiered.then(|| crate::tiered::bucket(world, plan, &agreement.checker)),
+            packs: plan.has_transport.then(|| SimBucket::new(world)),
+            has_sent_references: Arc::default(),
             is_healed: Arc::default(),
         };
 
@@ -121,6 +127,9 @@ impl Cluster {
                 .bucket
                 .iter()
                 .for_each(|bucket| crate::tiered::configure(world, plan, bucket, &mut config));
+            if let Some(packs) = &cluster.packs {
+                crate::transport::configure(world, packs, &mut config);
+            }
             if let Some(remote) = &mut config.remote {
                 remote.restore = restore.as_ref().map(|(_, config)| config.clone());
             }
@@ -132,6 +141,10 @@ impl Cluster {
 
     pub(crate) fn members(&self) -> &[Member] {
         &self.members
+    }
+
+    pub(crate) fn has_sent_references(&self) -> bool {
+        self.has_sent_references.load(Ordering::Relaxed)
     }
 
     pub(crate) fn checker(&self) -> &InvariantChecker {
@@ -196,6 +209,9 @@ impl Cluster {
                 "request memory: a follower's fetch waited for it on healthy node {}",
                 member.id
             );
+
+            let packed_bytes = node.metrics().traffic.get().count(Traffic::PackedBytes);
+            self.has_sent_references.fetch_or(packed_bytes > 0, Ordering::Relaxed);
 
             let view = node.cluster_view();
             self.agreement.record_view(member.id, &view);

@@ -15,6 +15,7 @@ mod restore;
 mod run;
 mod secured;
 mod tiered;
+mod transport;
 mod value;
 mod workload;
 

@@ -123,6 +123,8 @@ pub struct Plan {
     pub is_tiered: bool,
     /// Whether the cluster is backed up too, and restored at the end.
     pub has_backup: bool,
+    /// Whether the brokers have racks, and all topics replicate through a bucket.
+    pub has_transport: bool,
     /// The level of `ottla.remote.version`, if there is a bucket.
     pub(crate) remote_level: i16,
     /// How long recovery points and deleted topics stay in the bucket.
@@ -218,6 +220,7 @@ impl Plan {
             is_secured: rng.one_in(4),
             is_tiered: false,
             has_backup: false,
+            has_transport: false,
             remote_level: 2,
             delete_delay: Duration::ZERO,
             pool_bytes: *rng.choose(&POOL_BYTES),

@@ -57,6 +57,8 @@ const TIERED_ONE_IN: u64 = 5;
 const WITHOUT_BACKUP_ONE_IN: u64 = 3;
 /// One in this many has level 1 of `ottla.remote.version`, as after an upgrade.
 const FIRST_LEVEL_ONE_IN: u64 = 7;
+/// One in this many seeds with followers has the bucket transport.
+const TRANSPORT_ONE_IN: u64 = 3;
 /// In half of the runs with a backup, all points are kept for this time. In the others, they expire as early as possible.
 const DELETE_DELAY: Duration = Duration::from_secs(15);
 
@@ -117,6 +119,7 @@ pub fn run_in(
     let mut plan = world.random(|rng| Plan::draw(rng, brokers_count, workload));
     plan.is_tiered = is_tiered || planted.is_none() && world.seed() % TIERED_ONE_IN == TIERED_ONE_IN - 1;
     plan.has_backup = plan.is_tiered && !world.seed().is_multiple_of(WITHOUT_BACKUP_ONE_IN);
+    plan.has_transport = plan.replicas_count > 1 && world.seed() % TRANSPORT_ONE_IN == TRANSPORT_ONE_IN - 1;
     if world.seed().is_multiple_of(FIRST_LEVEL_ONE_IN) {
         plan.remote_level = 1;
     }
@@ -212,7 +215,7 @@ pub fn run_in(
             let read = read_replicas(context.clone(), node, events.clone());
             context.env.spawn("read-replicas", async { read.await.unwrap_or_default() });
         };
-        cluster.bucket.iter().for_each(|bucket| tiered::start_faults(world, bucket, length));
+        cluster.bucket.iter().chain(&cluster.packs).for_each(|bucket| tiered::start_faults(world, bucket, length));
         let disaster = plan.has_backup.then(|| Disaster::schedule(world, &cluster, &history, length));
         inject_faults(world, &cluster, &clients, &plan, length, read_corrupt).await;
         let healed = world.now();
@@ -249,6 +252,7 @@ pub fn run_in(
             panic!("not in sync after the clients have stopped: {reason}");
         }
         reassignments.assert_completed(&agreement);
+        assert!(cluster.has_sent_references() || !plan.has_transport, "too little activity: no pack was used");
         if let Some(bucket) = &cluster.bucket {
             tiered::await_settled(world, bucket, &plan, cluster.checker()).await;
         }

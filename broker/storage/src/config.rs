@@ -137,6 +137,8 @@ pub struct LogConfig {
     pub tiering: Option<Tiering>,
     /// With `ottla.remote.backup.enable`, the topic's `ottla.remote.upload.interval.ms`.
     pub backup_interval: Option<std::time::Duration>,
+    /// Whether `ottla.transport` is `bucket`. The log itself is the same either way.
+    pub has_bucket_transport: bool,
 }
 
 impl LogConfig {
@@ -197,6 +199,7 @@ impl Default for LogConfig {
             mirror_link: None,
             tiering: None,
             backup_interval: None,
+            has_bucket_transport: false,
         }
     }
 }

@@ -37,6 +37,7 @@ pub struct ProducedBatch {
     /// The timestamp of all records, if the topic uses `LogAppendTime`.
     pub(crate) log_append_time: Option<TimestampMs>,
     pub(crate) origin: Origin,
+    is_rebuilt: bool,
     /// Applies only to transactional data batches.
     pub(crate) transaction_check: TransactionCheck,
 }
@@ -64,6 +65,7 @@ impl ProducedBatch {
             bytes: bytes.freeze(),
             log_append_time: None,
             origin: Origin::Marker(marker),
+            is_rebuilt: false,
             transaction_check: TransactionCheck::Open,
         })
     }
@@ -163,8 +165,14 @@ impl ProducedBatch {
             bytes,
             log_append_time,
             origin: Origin::Client,
+            is_rebuilt: rebuilt_compression.is_some(),
             transaction_check: TransactionCheck::Open,
         })
+    }
+
+    /// Whether what follows the header differs from what the producer has sent.
+    pub fn is_rebuilt(&self) -> bool {
+        self.is_rebuilt
     }
 
     /// The length of the batch as it will be stored.

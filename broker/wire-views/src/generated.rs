@@ -197,6 +197,8 @@ mod list_recovery_points_request;
 mod list_recovery_points_response;
 mod list_transactions_request;
 mod list_transactions_response;
+mod load_pack_request;
+mod load_pack_response;
 mod manage_backup_request;
 mod manage_backup_response;
 mod metadata_request;
@@ -513,6 +515,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::ListRecoveryPointsResponse>(Kind::Response),
     MessageType::of::<wire::ListTransactionsRequest>(Kind::Request(66)),
     MessageType::of::<wire::ListTransactionsResponse>(Kind::Response),
+    MessageType::of::<wire::LoadPackRequest>(Kind::Request(20020)),
+    MessageType::of::<wire::LoadPackResponse>(Kind::Response),
     MessageType::of::<wire::ManageBackupRequest>(Kind::Request(20011)),
     MessageType::of::<wire::ManageBackupResponse>(Kind::Response),
     MessageType::of::<wire::MetadataRequest>(Kind::Request(3)),

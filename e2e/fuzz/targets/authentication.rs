@@ -40,7 +40,12 @@ fuzz_target!(init: seeds::authentication(), |input: &[u8]| {
             let _ = MappingRules::parse(first).map(|rules| rules.apply(second));
             let _ = plan::objects::service_accounts::key_file(first, second);
         }
-        7 => drop((CertificateIdentity::parse(input), Serial::parse_list(&text), text.parse::<model::Subnet>())),
+        7 => {
+            let _ = (CertificateIdentity::parse(input), Serial::parse_list(&text), text.parse::<model::Subnet>());
+            if let Ok(zones) = text.parse::<model::zones::ClientZones>() {
+                assert_eq!(zones.to_string().parse(), Ok(zones), "what was written can be read");
+            }
+        }
         _ => {
             // An empty store password skips the checksum of JKS, so that mutated keys reach the decryption.
             let _ = security::keystore::keystore_to_pem(input, &["".into(), "clé-secrète".into()]);

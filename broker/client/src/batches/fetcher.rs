@@ -298,6 +298,7 @@ impl<E: Env> BatchFetcher<E> {
                     min_bytes: 1,
                     max_bytes: saturated(leader.window.size_bytes().min(allowed_bytes)),
                     isolation_level: IsolationLevel::ReadCommitted as i8,
+                    rack_id: model::zones::LEADERS_ONLY_RACK.to_owned(),
                     ..leader.session.request()
                 };
 

@@ -125,6 +125,7 @@ impl<E: Env> Client<E> {
                 let request = FetchRequest {
                     isolation_level: isolation as i8,
                     max_bytes: 4 * PARTITION_BYTES_MAX,
+                    rack_id: model::zones::LEADERS_ONLY_RACK.to_owned(),
                     topics: topics
                         .map(|(topic, topic_id, partitions)| FetchTopic { topic, topic_id, partitions })
                         .collect(),

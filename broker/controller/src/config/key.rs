@@ -60,6 +60,8 @@ pub enum Valid {
     OffsetReset,
     /// A log level, or a list of levels and `logger=level` pairs.
     LogLevels,
+    /// Zones with their subnets.
+    ClientZones,
 }
 
 /// One configuration key.
@@ -225,6 +227,9 @@ impl ConfigKey {
             },
             Valid::LogLevels => {
                 parts.iter().try_for_each(|text| crate::loggers::parse_levels(text).map(drop))
+            }
+            Valid::ClientZones => {
+                parts.iter().try_for_each(|text| text.parse::<model::zones::ClientZones>().map(drop))
             }
             Valid::OffsetReset => match parts {
                 [text] if is_offset_reset(text) => Ok(()),

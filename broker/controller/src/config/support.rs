@@ -49,6 +49,7 @@ const APPLIED_LIVE: &[&str] = &[
     "max.connections.per.ip.overrides",
     "num.recovery.threads.per.data.dir",
     "num.replica.fetchers",
+    model::zones::CLIENT_ZONES_KEY,
     crate::LOG_LEVEL_KEY,
     security::topic_policy::CONFIG_KEY,
     "producer.id.expiration.ms",

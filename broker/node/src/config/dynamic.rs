@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use controller::config::{BrokerSetting, NodeConfigs, SettingValue, broker_settings, connection_overrides};
 use image::MetadataImage;
+use model::zones::ClientZones;
 use storage::CleanerConfig;
 
 use super::{ListenerConfig, NodeConfig};
@@ -31,6 +32,8 @@ pub(crate) struct DynamicConfig {
     pub(crate) cleaner_interval: Duration,
     /// See [`NodeConfig::recovery_concurrency`].
     pub(crate) recovery_concurrency: usize,
+    /// `ottla.client.zones`.
+    pub(crate) client_zones: ClientZones,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -78,6 +81,10 @@ impl DynamicConfig {
             recovery_concurrency: dynamic(broker_settings::NUM_RECOVERY_THREADS_PER_DATA_DIR)
                 .map_or(config.recovery_concurrency, |count| count * config.log_dirs.len())
                 .max(1),
+            client_zones: configs
+                .broker_value(broker_settings::OTTLA_CLIENT_ZONES)
+                .parse()
+                .unwrap_or_default(),
         }
     }
 }

@@ -2,22 +2,29 @@
 //!
 //! A message continues "broker 1: ", and has no figure that changes by itself, because the operator copies it to a status.
 
-use std::sync::Arc;
-
+use controller::LeaderZone;
 use controller::config::DURABILITY_KEY;
 use env::Env;
+use model::zones::{LEADER_ZONE_KEY, TRANSPORT_KEY};
 use wire::describe_broker_problems_response::DescribedBrokerProblem;
 use wire::{DescribeBrokerProblemsRequest, DescribeBrokerProblemsResponse};
 
-use super::Call;
+use super::BrokerParts;
+use crate::logs::LogOwner;
 use crate::replicas::ReplicaManager;
 
 pub(crate) async fn describe<E: Env>(
-    replicas: Arc<ReplicaManager<E>>,
-    _: Call<E>,
+    broker: BrokerParts<E>,
     _: DescribeBrokerProblemsRequest,
 ) -> DescribeBrokerProblemsResponse {
-    let problems = [producer_ids(&replicas), durability(&replicas), unenforced_acls(&replicas)];
+    let replicas = &broker.replicas;
+    let problems = [
+        producer_ids(replicas),
+        durability(replicas),
+        unenforced_acls(replicas),
+        bucket_transport(&broker),
+        leader_zone(replicas),
+    ];
     DescribeBrokerProblemsResponse {
         problems: problems.into_iter().flatten().collect(),
         ..Default::default()
@@ -61,4 +68,36 @@ fn unenforced_acls<E: Env>(replicas: &ReplicaManager<E>) -> Option<DescribedBrok
     let message = "ACLs are not enforced, so every user may do everything; once the log shows no more denials, remove \
                    ottla.authorizer.enforce=false, or enforce: false from spec.authorization";
     authorizer.only_logs_denials.then(|| warning("AclsNotEnforced", message))
+}
+
+fn bucket_transport<E: Env>(broker: &BrokerParts<E>) -> Option<DescribedBrokerProblem> {
+    let missing = match (&broker.transport, &broker.replicas.node.config.rack) {
+        (Some(transport), Some(_)) => return Some(warning("BucketTransportBypassed", transport.problem()?)),
+        (None, _) => "spec.bucketTransport, or ottla.transport.enable",
+        (_, None) => "spec.rack, or broker.rack",
+    };
+
+    let partitions = broker.replicas.logs.table.all();
+    let affected =
+        partitions.iter().find(|it| it.try_with(|log| log.config().has_bucket_transport) == Some(true))?;
+    let topic = &affected.topic_partition.topic;
+    let message = format!("{TRANSPORT_KEY}=bucket of topic {topic} has no effect; set {missing}");
+    Some(warning("BucketTransportDisabled", message))
+}
+
+/// Every broker would find the same, so only the first one reports it.
+fn leader_zone<E: Env>(replicas: &ReplicaManager<E>) -> Option<DescribedBrokerProblem> {
+    let image = replicas.metadata.visible_image();
+    let first = image.cluster.brokers.values().find(|broker| broker.is_active())?;
+    if first.id != replicas.node.config.node_id {
+        return None;
+    }
+
+    let mut topics = image.topics.by_name.keys();
+    let (topic, zone) =
+        topics.find_map(|name| Some((name, LeaderZone::for_topic(&image, name).unknown_name()?)))?;
+    let message = format!(
+        "{LEADER_ZONE_KEY} of topic {topic} has no effect, because no broker has the rack {zone:?}; 'ottla nodes list' shows the racks"
+    );
+    Some(warning("LeaderZoneUnknown", message))
 }

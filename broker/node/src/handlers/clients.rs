@@ -135,6 +135,7 @@ impl<E: Env> Listing<'_, E> {
             throttled_ms: millis(activity.throttled),
             has_more_topics: activity.has_unlisted_topics,
             topics: Vec::new(),
+            overflow_bytes: peer.pace.lock().overflow_bytes as i64,
         };
         let fetch_session_id = activity.fetch_session_id;
         drop(activity);

@@ -7,6 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use env::Env;
+use model::zones::{ClientZone, LEADERS_ONLY_RACK};
 use model::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, Offset};
 use security::acl::Operation;
 use security::quota::QuotaKind;
@@ -16,6 +17,7 @@ use wire::{FetchRequest, FetchResponse, Records};
 use super::authorization::Access;
 use super::reply::Reply;
 use super::{Call, current_leader};
+use crate::logs::LogOwner;
 use crate::metrics::Traffic;
 use crate::network::dispatch::{self, HandlerOutcome, RequestContext};
 use crate::network::{Direction, EncodedResponse, PeerKind, names_other_broker};
@@ -101,8 +103,9 @@ async fn fetch<E: Env>(
             follower,
             needs_records: follower.is_none() && head.api_version < EMPTY_BATCH_VERSION,
             reads_followers: may_choose,
-            preferred_brokers: if may_choose {
-                preferred_brokers(replicas, &request.rack_id, &peer.listener.name)
+            // A broker that repairs its log fetches from the replica that it has chosen.
+            preferred_brokers: if may_choose && replica_id != ANY_REPLICA {
+                preferred_brokers(call, &request.rack_id)
             } else {
                 Vec::new()
             },
@@ -112,6 +115,10 @@ async fn fetch<E: Env>(
         },
     };
 
+    let zone_traffic = match follower {
+        Some(follower) => replication_traffic(call, follower.node_id),
+        None => call.zone_traffic(&request.rack_id, Direction::Read),
+    };
     let session = session_request(request, uses_topic_ids, &limits.conditions);
     let session_epoch = session.epoch;
     if replicas.node.env.buggify(200) {
@@ -145,7 +152,10 @@ async fn fetch<E: Env>(
         reads.iter_mut().for_each(PartitionRead::withhold_records);
     }
 
-    respond(replicas, call, reply, &context, &limits.conditions, reads)
+    if !limits.conditions.preferred_brokers.is_empty() {
+        record_redirects(call, &context, &reads);
+    }
+    respond(replicas, call, reply, &context, &limits.conditions, zone_traffic, reads)
 }
 
 /// For each partition, why the client may not read it.
@@ -166,21 +176,45 @@ fn denials(
     of_topics.collect()
 }
 
-/// The brokers in the client's rack, if it should read from one of them instead of this broker.
-fn preferred_brokers<E: Env>(replicas: &ReplicaManager<E>, rack: &str, listener: &str) -> Vec<NodeId> {
-    let is_in_rack = |other: &Option<String>| other.as_deref() == Some(rack);
-    if !replicas.node.config.has_rack_aware_replica_selector
-        || rack.is_empty()
-        || is_in_rack(&replicas.node.config.rack)
+/// The brokers in the client's zone, if it should read from one of them instead of this broker.
+fn preferred_brokers<E: Env>(call: &Call<E>, rack: &str) -> Vec<NodeId> {
+    let node = call.node();
+    if !node.has_follower_reads() || rack == LEADERS_ONLY_RACK {
+        return Vec::new();
+    }
+    let Some(zone) = call.client_zone(rack) else { return Vec::new() };
+
+    let is_in_zone = |rack: &Option<String>| rack.as_deref().is_some_and(|rack| zone.is(rack));
+    let has_asked = matches!(zone, ClientZone::Rack(_));
+    if is_in_zone(&node.config.rack) || !has_asked && call.peer.redirects.lock().are_suspended(call.received)
     {
         return Vec::new();
     }
 
-    let image = replicas.metadata.image();
+    let image = call.image();
+    let listener = &call.peer.listener.name;
     let brokers = image.cluster.brokers.values();
     let nearer = brokers
-        .filter(|other| !other.fenced && is_in_rack(&other.rack) && other.endpoint(listener).is_some());
+        .filter(|other| !other.fenced && is_in_zone(&other.rack) && other.endpoint(listener).is_some());
     nearer.map(|other| other.id).collect()
+}
+
+fn record_redirects<E: Env>(call: &Call<E>, context: &FetchContext, reads: &[PartitionRead<E>]) {
+    let redirected =
+        context.partitions.iter().zip(reads).filter(|(_, read)| read.preferred_replica != NodeId::NONE);
+    let positions =
+        redirected.filter_map(|(fetch, read)| Some((read.partition.as_ref()?.key(), fetch.fetch_offset)));
+    if let Some(lowest) = positions.min() {
+        call.peer.redirects.lock().record(lowest, call.received);
+    }
+}
+
+/// The counter for the records that a follower is sent, if it is in another zone.
+fn replication_traffic<E: Env>(call: &Call<E>, follower: NodeId) -> Option<Traffic> {
+    let node = call.node();
+    node.config.rack.as_ref()?;
+    let crosses = node.is_in_other_zone(call.image().cluster.brokers.get(&follower)?);
+    crosses.then_some(Traffic::CrossZoneReplicationBytes)
 }
 
 fn session_request(
@@ -226,6 +260,7 @@ fn respond<E: Env>(
     mut reply: Reply<FetchRequest, E>,
     context: &FetchContext,
     conditions: &ReadConditions,
+    zone_traffic: Option<Traffic>,
     reads: Vec<PartitionRead<E>>,
 ) -> Option<EncodedResponse<E>> {
     let follower = conditions.follower.map(|follower| follower.node_id);
@@ -244,7 +279,12 @@ fn respond<E: Env>(
 
     let mut response = FetchResponse { session_id, ..FetchResponse::default() };
     let mut files = Vec::new();
-    for ((fetch, read), is_included) in context.partitions.iter().zip(reads).zip(included) {
+    for ((fetch, mut read), is_included) in context.partitions.iter().zip(reads).zip(included) {
+        let references = match follower.filter(|_| replicas.node.config.transport.is_some()) {
+            Some(follower) => read.replace_by_references(follower, fetch),
+            None => Vec::new(),
+        };
+
         let partition = read.partition.as_deref();
         replicas.count(partition, Traffic::Fetch, 1);
         if !read.error.is_none() && read.activity != Activity::Stalled {
@@ -260,7 +300,14 @@ fn respond<E: Env>(
             replicas.leader_throttle(partition).record(partition, follower, read.size_bytes);
         }
 
-        let data = partition_data(fetch.partition, &read, files.len() as u32);
+        let mut data = partition_data(fetch.partition, &read, files.len() as u32);
+        if !references.is_empty() {
+            replicas.count(partition, Traffic::PackedBytes, read.size_bytes);
+            data.records = Some(Records::Bytes(bytes::Bytes::new()));
+            data.batch_references = references;
+        } else if let Some(kind) = zone_traffic {
+            replicas.count(partition, kind, read.size_bytes);
+        }
         files.push(read.parts);
         let (topic, topic_id) = match &fetch.topic {
             TopicKey::Name(name) => (name.to_string(), model::Uuid::ZERO),

@@ -2,8 +2,10 @@
 //!
 //! All appends of a request are made before the next request of the connection starts, so that a producer's batches
 //! keep their order; only the waits for `flush.messages` and for followers overlap with later requests. The records are
-//! freed before those waits, and so is their request memory.
+//! freed before those waits, and so is their request memory. A request that is [queued](queued) for the bucket transport
+//! keeps that order by its turn.
 
+mod queued;
 mod transaction;
 
 use std::sync::Arc;
@@ -18,17 +20,18 @@ use records::InvalidProduce;
 use security::acl::Operation;
 use security::quota::QuotaKind;
 use storage::{AppendError, LogAccess, LogError, ProducedBatch};
+use tokio::sync::oneshot;
 use wire::frame::RequestHead;
 use wire::produce_response::{BatchIndexAndErrorMessage, PartitionProduceResponse, TopicProduceResponse};
 use wire::{ProduceRequest, ProduceResponse};
 
 use super::reply::Reply;
-use super::{Call, current_leader};
-use crate::coordinators::Coordinators;
-use crate::metrics::Traffic;
+use super::{BrokerParts, Call, current_leader};
+use crate::metrics::{Fallback, Traffic};
 use crate::network::Direction;
 use crate::network::dispatch::{self, HandlerOutcome, RequestContext};
-use crate::replicas::{Acks, LeaderAppend, Partition, PartitionError, ReplicaManager, TopicKey};
+use crate::replicas::{Acks, LeaderAppend, PackPlace, Partition, PartitionError, ReplicaManager, TopicKey};
+use queued::Queued;
 use transaction::Transaction;
 
 /// The client id with which Kafka's own admin code may write to the coordinators' topics.
@@ -63,15 +66,22 @@ enum Appended<E: Env> {
     ToVerify(Arc<Partition<E>>, ProducedBatch, i32),
     /// The records are too large to be checked at once, or the partition's disk is stalled.
     ToValidate(Arc<Partition<E>>, Bytes, i32),
+    /// The records may have to wait for a pack, or for an earlier request that does.
+    ToQueue {
+        partition: Arc<Partition<E>>,
+        records: Bytes,
+        index: i32,
+        place: Option<oneshot::Receiver<PackPlace>>,
+    },
 }
 
 pub(crate) fn handle<E: Env>(
-    replicas: Arc<ReplicaManager<E>>,
-    coordinators: &Arc<Coordinators<E>>,
+    BrokerParts { replicas, coordinators, transport, .. }: &BrokerParts<E>,
     call: Call<E>,
     request: ProduceRequest,
     mut reply: Reply<ProduceRequest, E>,
 ) -> HandlerOutcome<E> {
+    let replicas = Arc::clone(replicas);
     let access = call.access();
     let denial = access.as_ref().and_then(|access| access.check_transaction(&request).err());
     let (transaction, denial) = match Transaction::from_request(coordinators, &request, call.version()) {
@@ -83,7 +93,11 @@ pub(crate) fn handle<E: Env>(
         .iter()
         .flat_map(|topic| &topic.partition_data)
         .filter_map(|data| data.records.as_ref()?.as_bytes());
-    reply.charge(QuotaKind::Produce, records.map(|records| records.len() as u64).sum());
+    let records_bytes: usize = records.map(Bytes::len).sum();
+    reply.charge(QuotaKind::Produce, records_bytes as u64);
+    let zone_traffic = call.zone_traffic("", Direction::Write);
+    let is_behind = call.peer.turns.unfinished_count() > 0;
+    let mut may_queue = false;
 
     let head = &call.head;
     let acks = request.acks;
@@ -91,7 +105,7 @@ pub(crate) fn handle<E: Env>(
 
     // After a power loss, any in-sync replica may become the leader.
     let needs_all = acks == -1 || acks == 1 && replicas.logs.flushes_every_write;
-    let policy = AckPolicy {
+    let mut policy = AckPolicy {
         acks: if needs_all { Acks::All } else { Acks::Leader },
         deadline: replicas.node.env.now() + timeout,
     };
@@ -123,7 +137,31 @@ pub(crate) fn handle<E: Env>(
                         Direction::Write,
                         size_bytes,
                     );
-                    append(&replicas, head, transaction.as_deref(), partition, data.index, records, policy)
+                    if let Some(kind) = zone_traffic {
+                        replicas.count(Some(&partition), kind, size_bytes);
+                    }
+
+                    let index = data.index;
+                    match records {
+                        None => failed(index, ErrorCode::InvalidRecord),
+                        Some(records)
+                            if is_behind || transport.is_some() && queued::may_be_packed(&partition) =>
+                        {
+                            may_queue = true;
+                            Appended::ToQueue { partition, records: records.clone(), index, place: None }
+                        }
+                        Some(records) => {
+                            let transaction = transaction.as_deref();
+                            append(
+                                &replicas,
+                                head,
+                                transaction,
+                                (partition, records, index),
+                                policy,
+                                &mut None,
+                            )
+                        }
+                    }
                 }
                 (-1..=1, None) => {
                     replicas.count(None, Traffic::Produce, 1);
@@ -143,18 +181,42 @@ pub(crate) fn handle<E: Env>(
         topics.push((topic.name, topic.topic_id, partitions));
     }
 
-    let all_appended = topics
-        .iter()
-        .flat_map(|(.., partitions)| partitions)
-        .all(|partition| matches!(partition, Appended::Done(_) | Appended::ToCommit(..)));
+    let mut queued = None;
+    if let Some(transport) = transport.as_ref().filter(|_| may_queue || is_behind) {
+        let mut all = Vec::from_iter(topics.iter_mut().flat_map(|(.., partitions)| partitions));
+        queued = Queued::enter(transport, &call, &mut all, records_bytes);
+        if queued.is_none() {
+            append_queued(&replicas, head, transaction.as_deref(), &mut all, policy, &mut []);
+        }
+    }
+
+    let is_counted = queued.as_ref().is_some_and(|queued| queued.is_counted());
+    let all_appended = queued.is_none()
+        && topics
+            .iter()
+            .flat_map(|(.., partitions)| partitions)
+            .all(|partition| matches!(partition, Appended::Done(_) | Appended::ToCommit(..)));
     let RequestContext { head, peer, memory, .. } = call.context;
     let response = async move {
         if !all_appended {
+            let transaction = transaction.as_deref();
+            let mut all = Vec::from_iter(topics.iter_mut().flat_map(|(.., partitions)| partitions));
+            let mut places = Vec::new();
+            if let Some(queued) = &mut queued {
+                places = Box::pin(queued.wait(&mut all)).await;
+                // The producer retries on another connection, and a late append here could land behind those batches.
+                if acks != 0 && peer.turns.is_closed() {
+                    return None;
+                }
+                policy.deadline = replicas.node.env.now() + timeout;
+                append_queued(&replicas, &head, transaction, &mut all, policy, &mut places);
+            }
+
             // Append everything first, so that no partition's append waits for another's followers. The box keeps the
             // future of the usual request small.
-            let all = topics.iter_mut().flat_map(|(.., partitions)| partitions).collect();
-            Box::pin(append_rest(&replicas, &head, transaction.as_deref(), all, policy)).await;
+            Box::pin(append_rest(&replicas, &head, transaction, all, policy, places)).await;
         }
+        let _counted = queued.and_then(|queued| queued.finish(&peer, replicas.node.env.now()));
 
         let waiting_bytes =
             topics.iter().map(|(name, _, partitions)| name.len() + size_of_val(&partitions[..])).sum();
@@ -175,6 +237,7 @@ pub(crate) fn handle<E: Env>(
         respond(reply, acks, response)
     };
     match dispatch::start(response) {
+        HandlerOutcome::Later(response) if is_counted => HandlerOutcome::Queued(response),
         HandlerOutcome::Later(response) if !all_appended => HandlerOutcome::Blocked(response),
         outcome => outcome,
     }
@@ -197,12 +260,10 @@ fn append<E: Env>(
     replicas: &ReplicaManager<E>,
     head: &RequestHead,
     transaction: Option<&Transaction<E>>,
-    partition: Arc<Partition<E>>,
-    index: i32,
-    records: Option<&Bytes>,
+    (partition, records, index): (Arc<Partition<E>>, &Bytes, i32),
     policy: AckPolicy,
+    place: &mut Option<PackPlace>,
 ) -> Appended<E> {
-    let Some(records) = records else { return failed(index, ErrorCode::InvalidRecord) };
     if model::is_internal_topic(&partition.topic_partition.topic)
         && head.client_id.as_deref() != Some(ADMIN_CLIENT_ID)
     {
@@ -233,10 +294,45 @@ fn append<E: Env>(
         return Appended::ToAppend(partition, batch, index);
     }
 
-    match partition.append_inline(&batch, policy.acks) {
+    append_inline(replicas, head, (partition, batch, index), policy, place)
+}
+
+fn append_inline<E: Env>(
+    replicas: &ReplicaManager<E>,
+    head: &RequestHead,
+    (partition, batch, index): (Arc<Partition<E>>, ProducedBatch, i32),
+    policy: AckPolicy,
+    place: &mut Option<PackPlace>,
+) -> Appended<E> {
+    if place.take_if(|_| batch.is_rebuilt()).is_some() {
+        replicas.node.metrics.transport.count_fallback(Fallback::Rebuilt, batch.size_bytes());
+    }
+
+    match partition.append_inline(&batch, policy.acks, place) {
         Ok(written) => appended(replicas, partition, &batch, index, written, policy),
         Err(PartitionError::Append(AppendError::Missing(_))) => Appended::ToAppend(partition, batch, index),
         Err(error) => refused(replicas, head, &partition, index, error),
+    }
+}
+
+/// Starts the appends that were held back. `places` belong to `all` by position, and may be fewer.
+fn append_queued<E: Env>(
+    replicas: &ReplicaManager<E>,
+    head: &RequestHead,
+    transaction: Option<&Transaction<E>>,
+    all: &mut [&mut Appended<E>],
+    policy: AckPolicy,
+    places: &mut [Option<PackPlace>],
+) {
+    let mut record_error_count = 0;
+    for (position, appended) in all.iter_mut().enumerate() {
+        if let Appended::ToQueue { partition, records, index, .. } = &**appended {
+            let batch = (Arc::clone(partition), records, *index);
+            let mut none = None;
+            let place = places.get_mut(position).unwrap_or(&mut none);
+            **appended = append(replicas, head, transaction, batch, policy, place);
+        }
+        limit_record_errors(appended, &mut record_error_count);
     }
 }
 
@@ -281,7 +377,9 @@ async fn append_rest<E: Env>(
     transaction: Option<&Transaction<E>>,
     mut all: Vec<&mut Appended<E>>,
     policy: AckPolicy,
+    mut places: Vec<Option<PackPlace>>,
 ) {
+    places.resize_with(all.len(), || None);
     let mut without_files = Vec::new();
     for appended in &all {
         if let Appended::ToAppend(partition, ..) | Appended::ToVerify(partition, ..) = appended {
@@ -291,16 +389,16 @@ async fn append_rest<E: Env>(
 
     replicas.logs.create_logs(without_files).await;
     let mut record_error_count = 0;
-    for appended in &mut all {
+    for (appended, place) in all.iter_mut().zip(&mut places) {
         validate_waiting(replicas, head, transaction, appended).await;
         limit_record_errors(appended, &mut record_error_count);
-        append_waiting(replicas, head, appended, policy).await;
+        append_waiting(replicas, head, appended, policy, place).await;
     }
 
     if let Some(transaction) = transaction {
         transaction.verify(replicas, head, &mut all).await;
-        for appended in all {
-            append_waiting(replicas, head, appended, policy).await;
+        for (appended, place) in all.into_iter().zip(&mut places) {
+            append_waiting(replicas, head, appended, policy, place).await;
         }
     }
 }
@@ -336,7 +434,17 @@ async fn append_waiting<E: Env>(
     head: &RequestHead,
     appended: &mut Appended<E>,
     policy: AckPolicy,
+    place: &mut Option<PackPlace>,
 ) {
+    // Only an inline append notes the place, because that must happen under the same hold of the lock.
+    if let Appended::ToAppend(partition, batch, index) = appended
+        && place.is_some()
+        && partition.if_writable(|_| ()).is_some()
+    {
+        let batch = (Arc::clone(partition), batch.clone(), *index);
+        *appended = append_inline(replicas, head, batch, policy, place);
+    }
+
     let Appended::ToAppend(partition, batch, index) = appended else { return };
     let partition = Arc::clone(partition);
     let index = *index;
@@ -355,7 +463,10 @@ async fn finish<E: Env>(
     let (partition, written, flush, response) = match appended {
         Appended::Done(response) => return response,
         Appended::ToCommit(partition, written, flush, response) => (partition, written, flush, response),
-        Appended::ToAppend(.., index) | Appended::ToVerify(.., index) | Appended::ToValidate(.., index) => {
+        Appended::ToAppend(.., index)
+        | Appended::ToVerify(.., index)
+        | Appended::ToValidate(.., index)
+        | Appended::ToQueue { index, .. } => {
             return response_of(index, ErrorCode::UnknownServerError);
         }
     };

@@ -13,10 +13,11 @@ use crate::backup::Backup;
 use crate::config::ListenerRole;
 use crate::coordinators::Coordinators;
 use crate::handlers as h;
-use crate::network::Demand;
 use crate::network::dispatch::{HandlerOutcome, RequestContext, start};
+use crate::network::{Demand, Turn};
 use crate::replicas::ReplicaManager;
 use crate::shares::Shares;
+use crate::transport::Transport;
 
 /// The parts of a node with the broker role.
 #[derive(Clone)]
@@ -26,6 +27,8 @@ pub(crate) struct BrokerParts<E: Env> {
     pub(crate) shares: Arc<Shares<E>>,
     /// `None` without a bucket.
     pub(crate) backup: Option<Arc<Backup<E>>>,
+    /// `None` without bucket transport.
+    pub(crate) transport: Option<Arc<Transport<E>>>,
 }
 
 /// Gives each request to its handler, with the part that the handler needs.
@@ -50,6 +53,17 @@ impl<E: Env> Router<E> {
     }
 
     pub(crate) fn route(self: &Arc<Self>, context: RequestContext, body: Decoder) -> HandlerOutcome<E> {
+        // A request must see what its connection has produced before it. Produce takes its turn itself.
+        if context.peer.turns.unfinished_count() > 0 && context.head.api_key != ApiKey::Produce {
+            let router = Arc::clone(self);
+            let mut turn = Turn::take(&context.peer);
+            return HandlerOutcome::Blocked(Box::pin(async move {
+                turn.wait().await;
+                drop(turn);
+                router.route(context, body).response().await
+            }));
+        }
+
         self.try_route(Call::new(&self.common, context), body).unwrap_or_else(|deferred| {
             let router = Arc::clone(self);
             HandlerOutcome::Blocked(Box::pin(async move {
@@ -128,9 +142,9 @@ impl<E: Env> BrokerParts<E> {
     fn route(&self, call: Call<E>, body: Decoder) -> Routed<E> {
         let Self { replicas, coordinators, .. } = self;
         match call.head.api_key {
-            ApiKey::Produce => authorize(call, body, |call, request, reply| {
-                h::produce::handle(Arc::clone(replicas), coordinators, call, request, reply)
-            }),
+            ApiKey::Produce => {
+                authorize(call, body, |call, request, reply| h::produce::handle(self, call, request, reply))
+            }
             ApiKey::Fetch => authorize(call, body, |call, request, reply| {
                 h::fetch::handle(Arc::clone(replicas), call, request, reply)
             }),
@@ -171,8 +185,11 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::DescribeTraffic => respond_with(replicas, call, body, h::traffic::describe),
             ApiKey::DescribeClients => respond_with(replicas, call, body, h::clients::describe),
             ApiKey::DescribeBrokerProblems => {
-                respond_with(replicas, call, body, h::broker_problems::describe)
+                respond(call, body, |_, request| h::broker_problems::describe(self.clone(), request))
             }
+            ApiKey::LoadPack => respond(call, body, |call, request| {
+                h::load_pack::handle(self.transport.clone(), call, request)
+            }),
             ApiKey::DescribeFollowerLag => respond_with(replicas, call, body, h::follower_lag::describe),
             ApiKey::DescribeRemoteStorage => {
                 respond(call, body, |call, request| h::remote_storage::describe(self.clone(), call, request))
@@ -318,6 +335,7 @@ fn is_node_request<E: Env>(call: &Call<E>) -> bool {
         | CheckBackupPartitions
         | CopyGroupOffsets
         | CutBackup
+        | LoadPack
         | InitializeShareGroupState
         | ReadShareGroupState
         | WriteShareGroupState

@@ -69,6 +69,7 @@ pub(crate) async fn fetch<E: Env>(
 
     let mut files = Vec::new();
     let mut total_bytes = 0;
+    let zone_traffic = call.zone_traffic("", Direction::Read);
     for (id, result) in acquire_authorized(&shares, &call, fetch).await {
         let data = partitions.entry(id).or_default();
         match result {
@@ -79,6 +80,10 @@ pub(crate) async fn fetch<E: Env>(
                 files.push(parts);
                 total_bytes += size_bytes;
                 count_read(&call, id, size_bytes);
+                if let Some(kind) = zone_traffic {
+                    let partition = shares.replicas.logs.table.by_id(id.topic_id, id.index);
+                    shares.replicas.count(partition.as_deref(), kind, size_bytes);
+                }
             }
             Err(error) => {
                 data.error_code = error.code.code();

@@ -1,13 +1,14 @@
-//! DescribeTraffic: the bytes that this broker has exchanged with clients, by partition.
+//! DescribeTraffic: the bytes that this broker has exchanged with clients, by partition, and with other zones, by topic.
 
 use std::sync::Arc;
 
 use env::Env;
-use wire::describe_traffic_response::{PartitionTraffic, TopicTraffic};
+use wire::describe_traffic_response::{PartitionTraffic, TopicTraffic, TopicZoneTraffic, TransportFallback};
 use wire::{DescribeTrafficRequest, DescribeTrafficResponse};
 
 use super::Call;
-use crate::metrics::Traffic;
+use crate::logs::LogOwner;
+use crate::metrics::{Fallback, Traffic, TrafficCounts};
 use crate::replicas::ReplicaManager;
 
 pub(crate) async fn describe<E: Env>(
@@ -30,10 +31,52 @@ pub(crate) async fn describe<E: Env>(
             }),
         }
     }
+
+    let metrics = &call.node().metrics;
+    let fallbacks = Fallback::ALL.into_iter().map(|cause| TransportFallback {
+        cause: cause.name().to_owned(),
+        size_bytes: metrics.transport.fallback_bytes(cause) as i64,
+    });
     DescribeTrafficResponse {
+        zone_topics: zone_topics(&replicas),
+        fallbacks: fallbacks.filter(|fallback| fallback.size_bytes > 0).collect(),
+        bucket_writes: (metrics.transport.writes.requests.get() + metrics.remote.copy.requests.get()) as i64,
+        bucket_reads: (metrics.transport.reads.requests.get() + metrics.remote.fetch.requests.get()) as i64,
         elapsed_ms: call.node().env.now().saturating_since(replicas.started_at).as_millis() as i64,
         follower_bytes_out: replicas.follower_bytes_out.get() as i64,
         topics,
         ..Default::default()
     }
+}
+
+/// The topics with any traffic on this broker, if it has a rack.
+fn zone_topics<E: Env>(replicas: &ReplicaManager<E>) -> Vec<TopicZoneTraffic> {
+    if replicas.node.config.rack.is_none() {
+        return Vec::new();
+    }
+
+    let mut topics = Vec::new();
+    for partitions in replicas.logs.table.all().chunk_by(|one, next| one.topic_id == next.topic_id) {
+        let mut counts = TrafficCounts::default();
+        for partition in partitions {
+            counts += partition.traffic.get();
+        }
+
+        let count = |kind| counts.count(kind) as i64;
+        if [Traffic::BytesIn, Traffic::BytesOut, Traffic::ReplicationBytesOut].map(count) == [0; 3] {
+            continue;
+        }
+        topics.push(TopicZoneTraffic {
+            name: partitions[0].topic_partition.topic.clone(),
+            uses_bucket: partitions[0].try_with(|log| log.config().has_bucket_transport) == Some(true),
+            bytes_in: count(Traffic::BytesIn),
+            cross_zone_bytes_in: count(Traffic::CrossZoneBytesIn),
+            cross_zone_bytes_out: count(Traffic::CrossZoneBytesOut),
+            cross_zone_replicated_bytes: count(Traffic::CrossZoneReplicationBytes),
+            unknown_zone_bytes_in: count(Traffic::UnknownZoneBytesIn),
+            unknown_zone_bytes_out: count(Traffic::UnknownZoneBytesOut),
+            packed_bytes: count(Traffic::PackedBytes),
+        });
+    }
+    topics
 }

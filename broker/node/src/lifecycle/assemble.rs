@@ -20,6 +20,7 @@ use crate::raft::{ActiveController, ControllerChannel, MetadataCache, MetadataLo
 use crate::remote::RemoteStorage;
 use crate::replicas::{Assigner, ReplicaManager};
 use crate::shares::Shares;
+use crate::transport::Transport;
 
 impl<E: Env> Node<E> {
     /// Starts no task.
@@ -52,6 +53,7 @@ impl<E: Env> Node<E> {
             BrokerParts {
                 shares: Shares::new(&replicas, &coordinators),
                 backup: Backup::new(&replicas, &coordinators, &controller),
+                transport: Transport::new(&replicas),
                 coordinators,
                 replicas,
             }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use controller::LeaderZone;
 use controller::config::topic_settings;
 use env::{Disk, Env};
 use image::{BrokerRegistration, Endpoint, MetadataImage, MetadataVersion};
@@ -49,7 +50,7 @@ pub struct PartitionView {
     pub segment_count: usize,
     /// The leader, or [`NodeId::NONE`].
     pub leader: NodeId,
-    /// The preferred leader, which is the first replica.
+    /// The preferred leader, which is the first replica, or the first in the topic's leader zone.
     pub preferred_leader: NodeId,
     /// The number of replicas, without those that a reassignment is adding.
     pub replica_count: usize,
@@ -89,7 +90,11 @@ pub struct NodeView {
     pub partitions: Vec<PartitionView>,
     /// The bucket and the tiered replicas; `None` unless the node is a broker with a bucket.
     pub remote: Option<(RemoteStatus, Vec<(TopicPartition, RemoteView)>)>,
-    /// The state of the backup, on the same nodes.
+    /// Whether the node is a broker with a rack.
+    pub has_zone: bool,
+    /// Whether it is a broker with bucket transport.
+    pub has_transport: bool,
+    /// The state of the backup, on a broker with a bucket.
     pub backup: Option<DescribedBackup>,
     /// That of the restore, if the cluster was created by one.
     pub restore: Option<DescribedRestore>,
@@ -219,6 +224,7 @@ impl<E: Env> Node<E> {
         let late_before = TimestampMs(self.context.env.wall_clock().0 - late_after_ms);
         let stall_deadline = self.context.env.now() + STALL_WAIT_MAX;
         let mut isr_min = (Uuid::ZERO, 0);
+        let mut zone = LeaderZone::for_topic(&image, "");
         let partitions = self.logs.table.all().into_iter().filter_map(|partition| {
             let topic_partition = partition.topic_partition.clone();
             // Skip a partition that was deleted from the metadata and is about to be removed here.
@@ -231,6 +237,7 @@ impl<E: Env> Node<E> {
                 )
                 .unwrap_or(0);
                 isr_min = (partition.topic_id, value);
+                zone = LeaderZone::for_topic(&image, &topic_partition.topic);
             }
 
             let traffic = partition.traffic.get();
@@ -247,7 +254,7 @@ impl<E: Env> Node<E> {
                     has_late_transaction: log.producers().has_transaction_idle_since(late_before),
                     segment_count: log.segment_count(),
                     leader: registration.leader,
-                    preferred_leader: registration.replicas.first().copied().unwrap_or(NodeId::NONE),
+                    preferred_leader: zone.preferred_leader(&registration.replicas).unwrap_or(NodeId::NONE),
                     replica_count: registration.replicas.len() - registration.adding_replicas.len(),
                     in_sync_count: registration.isr.len(),
                     min_isr: isr_min.1.min(registration.replicas.len()),
@@ -262,10 +269,14 @@ impl<E: Env> Node<E> {
         let mut global = 0;
         let mut offline = 0;
         let mut imbalanced = 0;
-        for (.., partition) in image.topics.partitions() {
-            global += 1;
-            offline += usize::from(!partition.is_available());
-            imbalanced += usize::from(partition.replicas.first() != Some(&partition.leader));
+        for topic in image.topics.by_id.values() {
+            let zone = LeaderZone::for_topic(&image, &topic.name);
+            for partition in topic.partitions.values() {
+                global += 1;
+                offline += usize::from(!partition.is_available());
+                imbalanced +=
+                    usize::from(zone.preferred_leader(&partition.replicas) != Some(partition.leader));
+            }
         }
 
         let topic_size = |name: &Arc<str>| Some((Arc::clone(name), image.topic(name)?.partitions.len()));
@@ -295,6 +306,16 @@ impl<E: Env> Node<E> {
                 waiting_count: 0,
             });
 
+        let transport = self.broker.as_ref().and_then(|broker| broker.transport.as_ref());
+        let transport_pool =
+            transport.zip(self.context.config.transport.as_ref()).map(|(transport, config)| MemoryPoolView {
+                name: "transport",
+                bytes_max: config.memory_bytes,
+                used_bytes: transport.used_bytes(),
+                // What does not fit travels directly.
+                waiting_count: 0,
+            });
+
         let share_pool = self.broker.as_ref().map(|broker| MemoryPoolView {
             name: "share_groups",
             bytes_max: self.context.config.memory.share_group_bytes,
@@ -314,6 +335,8 @@ impl<E: Env> Node<E> {
 
         let backup = self.broker.as_ref().and_then(|broker| broker.backup.as_ref());
         NodeView {
+            has_zone: self.broker.is_some() && self.context.config.rack.is_some(),
+            has_transport: transport.is_some(),
             backup: backup.map(|it| it.backup_status()),
             restore: backup.and_then(|it| it.restore_status()),
             topic_restores: backup.map(|it| it.topic_restore_statuses()).unwrap_or_default(),
@@ -355,6 +378,7 @@ impl<E: Env> Node<E> {
                 .memory_pools()
                 .into_iter()
                 .chain(remote_pool)
+                .chain(transport_pool)
                 .chain(share_pool)
                 .chain(producer_pool)
                 .collect(),

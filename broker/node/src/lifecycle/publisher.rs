@@ -8,7 +8,6 @@ use env::Env;
 use image::{MetadataDelta, MetadataImage, TopicChange};
 
 use super::config_remarks;
-use crate::config::DynamicConfig;
 use crate::context::NodeContext;
 use crate::coordinators::{Coordinators, OFFSETS_TOPIC};
 use crate::handlers::AccessControl;
@@ -131,8 +130,7 @@ impl<E: Env> Publisher<E> {
         self.node.config.loggers.configure(&levels);
 
         if !before.configs.ptr_eq(&image.configs) {
-            let now = DynamicConfig::new(&self.node.config, image);
-            self.node.dynamic.send_if_modified(|known| std::mem::replace(known, now) != *known);
+            self.node.reconfigure(image);
         }
 
         self.metadata.set_image(Arc::clone(image));

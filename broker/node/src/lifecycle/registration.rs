@@ -197,6 +197,9 @@ impl<E: Env> Membership<E> {
             controller::REPLICATION_LEVEL
         };
         features.push(feature(controller::DURABILITY_FEATURE.to_owned(), 0, durability));
+        if self.node.config.transport.is_some() {
+            features.push(feature(controller::TRANSPORT_FEATURE.to_owned(), 0, 1));
+        }
 
         BrokerRegistrationRequest {
             broker_id: self.node.config.node_id.0,

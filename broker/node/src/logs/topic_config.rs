@@ -39,6 +39,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             config.flush_rule = flush_rule(&configs, topic);
         }
 
+        config.has_bucket_transport =
+            effective.get(topic_settings::OTTLA_TRANSPORT) == "bucket" && !model::is_internal_topic(topic);
+
         if configs.is_tiered(topic) {
             config.tiering = Some(tiering(&effective));
             // A broker default must not make the local records differ from the uploaded ones.
@@ -105,6 +108,7 @@ fn log_config(
         mirror_link: (!mirror_link.is_empty()).then(|| mirror_link.into()),
         tiering: None,
         backup_interval: None,
+        has_bucket_transport: false,
     }
 }
 

@@ -39,6 +39,8 @@ use unauthenticated::UnauthenticatedSlot;
 
 /// The maximum number of pipelined requests per connection that await their responses.
 pub(crate) const IN_FLIGHT_COUNT_MAX: usize = 5;
+/// The same with those that wait for packs. librdkafka sends one request for each partition every few milliseconds.
+const QUEUED_COUNT_MAX: usize = 1024;
 /// Reading pauses while a connection holds more than this of unsent responses in memory.
 const UNSENT_BYTES_MAX: usize = 1 << 20;
 /// The time allowed for a response grows with its size, at this rate.
@@ -106,9 +108,12 @@ pub(crate) async fn serve<E: Env>(
         }
 
         let has_changes = peer.unrecorded_change_count.load(Ordering::Relaxed) > 0;
+        let has_turns = peer.turns.unfinished_count() > 0;
+        mistakes::inject!(WaitingWritesEndWithTheirConnection => let has_turns = false);
+        peer.turns.close();
         connection
             .as_mut()
-            .filter(|_| has_changes)
+            .filter(|_| has_changes || has_turns)
             .map(|connection| std::mem::take(&mut connection.in_flight))
     };
 
@@ -121,7 +126,8 @@ pub(crate) async fn serve<E: Env>(
     }
 }
 
-/// Lets the requests of a closed connection continue until the audit log has the outcomes of their changes.
+/// Lets the requests of a closed connection continue until the audit log has the outcomes of their changes, and
+/// those with `acks=0` that wait for packs are appended. Their producer may close as soon as it has sent them.
 async fn finish_changes<E: Env>(
     server: &SocketServer<E>,
     peer: &Peer,
@@ -130,7 +136,7 @@ async fn finish_changes<E: Env>(
     let recorded = poll_fn(|cx| {
         advance(server, peer, &mut requests, cx);
         requests.retain(|request| matches!(request.response, ResponseState::Later { .. }));
-        if peer.unrecorded_change_count.load(Ordering::Relaxed) == 0 {
+        if peer.unrecorded_change_count.load(Ordering::Relaxed) == 0 && peer.turns.unfinished_count() == 0 {
             Poll::Ready(())
         } else {
             Poll::Pending
@@ -220,6 +226,8 @@ struct InFlightRequest<E: Env> {
     response: ResponseState<E>,
     /// Whether later requests must wait until this one has its response.
     blocks: bool,
+    /// See [`HandlerOutcome::Queued`].
+    is_queued: bool,
     timeline: Option<Timeline>,
     budget: Budget,
     /// Counts its response once that is ready.
@@ -228,7 +236,7 @@ struct InFlightRequest<E: Env> {
 
 impl<E: Env> InFlightRequest<E> {
     fn new(response: ResponseState<E>, blocks: bool, budget: Budget) -> Self {
-        Self { response, blocks, timeline: None, budget, charge: None }
+        Self { response, blocks, is_queued: false, timeline: None, budget, charge: None }
     }
 
     /// Counts the response as unsent, if it is ready and not small.
@@ -458,6 +466,7 @@ impl<E: Env> Connection<E> {
     fn accept(&mut self, frame: Result<Frame, FrameError>) -> Result<(), CloseReason> {
         let closes = |reason| (ResponseState::Close(reason), true);
         let mut timeline = None;
+        let mut is_queued = false;
         let budget = frame.as_ref().map_or(Budget::Clients, |frame| frame.budget);
         let (response, blocks) = match frame {
             Ok(Frame { bytes, share, received, .. }) => match self.session.admit(&self.server, bytes) {
@@ -467,9 +476,10 @@ impl<E: Env> Connection<E> {
                     (outcome, timeline) =
                         dispatch::handle(&self.server, &self.peer, &self.session.requester, frame);
 
+                    is_queued = matches!(outcome, HandlerOutcome::Queued(_));
                     match outcome {
                         HandlerOutcome::Ready(response) => (ResponseState::Ready(response), false),
-                        HandlerOutcome::Later(response) => {
+                        HandlerOutcome::Later(response) | HandlerOutcome::Queued(response) => {
                             (ResponseState::Later { response, _memory: share }, false)
                         }
                         HandlerOutcome::Blocked(response) => {
@@ -511,7 +521,8 @@ impl<E: Env> Connection<E> {
             }
             Err(error) => return Err(error.into()),
         };
-        let mut request = InFlightRequest { timeline, ..InFlightRequest::new(response, blocks, budget) };
+        let mut request =
+            InFlightRequest { timeline, is_queued, ..InFlightRequest::new(response, blocks, budget) };
         request.charge(&self.server, &self.peer);
         self.in_flight.push_back(request);
         Ok(())
@@ -592,7 +603,8 @@ impl<E: Env> Connection<E> {
 
 /// Whether another request may be accepted.
 fn may_accept<E: Env>(in_flight: &VecDeque<InFlightRequest<E>>) -> bool {
-    in_flight.len() < IN_FLIGHT_COUNT_MAX
+    in_flight.len() < QUEUED_COUNT_MAX
+        && in_flight.iter().filter(|request| !request.is_queued).count() < IN_FLIGHT_COUNT_MAX
         && !in_flight.back().is_some_and(|last| last.blocks)
         && in_flight.iter().map(InFlightRequest::held_bytes).sum::<usize>() <= UNSENT_BYTES_MAX
 }
@@ -605,7 +617,13 @@ fn advance<E: Env>(
     in_flight: &mut VecDeque<InFlightRequest<E>>,
     cx: &mut Context<'_>,
 ) {
-    for request in in_flight {
+    let count = in_flight.len();
+    for (index, request) in in_flight.iter_mut().enumerate() {
+        // The unfinished turns are those of the latest requests, and only the first of them can continue.
+        if count - index < peer.turns.unfinished_count() {
+            return;
+        }
+
         if let ResponseState::Later { response: later, .. } = &mut request.response
             && let Poll::Ready(ready) = later.as_mut().poll(cx)
         {

@@ -35,6 +35,9 @@ pub(crate) enum HandlerOutcome<E: Env> {
     Ready(EncodedResponse<E>),
     /// The response is pending; the next request may start.
     Later(PendingResponse<E>),
+    /// Like `Later`, for a request that has a [turn](super::turns) and is counted in the pool of the bucket transport. Many
+    /// more of these may be in flight.
+    Queued(PendingResponse<E>),
     /// The response is pending, and the next request must not overtake this one.
     Blocked(PendingResponse<E>),
     /// It is not served: the connection is closed.
@@ -48,7 +51,9 @@ impl<E: Env> HandlerOutcome<E> {
     pub(crate) async fn response(self) -> Option<EncodedResponse<E>> {
         match self {
             HandlerOutcome::Ready(response) => Some(response),
-            HandlerOutcome::Later(response) | HandlerOutcome::Blocked(response) => response.await,
+            HandlerOutcome::Later(response)
+            | HandlerOutcome::Queued(response)
+            | HandlerOutcome::Blocked(response) => response.await,
             HandlerOutcome::Close | HandlerOutcome::Malformed(_) => None,
         }
     }
@@ -242,6 +247,7 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::CutBackup,
     ApiKey::DescribeBrokerProblems,
     ApiKey::AccessBackupSecret,
+    ApiKey::LoadPack,
 ];
 
 /// Whether ApiVersions names this API on such a listener.

@@ -12,8 +12,11 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::memory::RequestMemory;
+use super::redirects::Redirects;
+use super::turns::Turns;
 use super::{BoundListener, ClientActivity, ClientTable, SocketServer};
 use crate::context::NodeContext;
+use crate::transport::Pace;
 
 /// What the requests of one connection share.
 #[derive(Debug)]
@@ -39,6 +42,9 @@ pub(crate) struct Peer {
     pub(crate) clients: Arc<ClientTable>,
     /// How many of its requests still owe the audit log their outcome.
     pub(crate) unrecorded_change_count: AtomicUsize,
+    pub(crate) turns: Turns,
+    pub(crate) pace: Mutex<Pace>,
+    pub(crate) redirects: Mutex<Redirects>,
     pub(super) memory: RequestMemory,
     /// Notified when the connection must close, to free the responses that it has not read.
     pub(super) evicted: Arc<Notify>,
@@ -83,6 +89,9 @@ impl Peer {
             activity: Mutex::new(ClientActivity::new(&server.clients, server.node.env.now())),
             clients: Arc::clone(&server.clients),
             unrecorded_change_count: AtomicUsize::new(0),
+            turns: Turns::default(),
+            pace: Mutex::default(),
+            redirects: Mutex::default(),
             memory: server.request_memory.clone(),
             evicted: Arc::default(),
         }

@@ -218,6 +218,15 @@ impl<E: Env> Ownership<E> {
         self.role() == Role::Owner(head.writer.generation) || self.is_drill()
     }
 
+    /// Whether the bucket may be another cluster's, as it is for a drill.
+    pub(crate) fn may_be_foreign(&self) -> bool {
+        match self.role() {
+            Role::Owner(_) => false,
+            Role::Reader(_) => true,
+            Role::Unknown => self.context.config.restore.is_some(),
+        }
+    }
+
     /// The bucket's generation, if this cluster owns it.
     pub(crate) fn owned_generation(&self) -> Option<u32> {
         if let Role::Owner(generation) = self.role() { Some(generation) } else { None }

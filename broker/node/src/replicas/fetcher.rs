@@ -37,7 +37,7 @@ use tokio::sync::{Notify, watch};
 use super::partition::{FollowedLeader, Partition};
 use super::throttle::ReplicationThrottle;
 use super::truncation::Truncations;
-use super::{Logs, Remote};
+use super::{HeldBatches, Logs, Remote};
 use crate::context::NodeContext;
 use crate::logs::{LogOwner, PartitionKey};
 use crate::raft::MetadataCache;
@@ -98,6 +98,7 @@ pub(super) struct FetcherManager<E: Env> {
     logs: Arc<Logs<E>>,
     remote: Option<Arc<Remote<E>>>,
     truncations: Arc<Truncations<E>>,
+    held: Arc<HeldBatches>,
     throttle: ReplicationThrottle<E>,
     failures: FetchFailures,
     generation: Mutex<Generation<E>>,
@@ -110,6 +111,7 @@ impl<E: Env> FetcherManager<E> {
         logs: &Arc<Logs<E>>,
         remote: Option<Arc<Remote<E>>>,
         truncations: &Arc<Truncations<E>>,
+        held: &Arc<HeldBatches>,
     ) -> Self {
         let generation = Generation {
             count_per_leader: 1,
@@ -124,6 +126,7 @@ impl<E: Env> FetcherManager<E> {
             logs: Arc::clone(logs),
             remote,
             truncations: Arc::clone(truncations),
+            held: Arc::clone(held),
             throttle: ReplicationThrottle::for_follower(node, metadata),
             failures: FetchFailures::new(&node.config),
             generation: Mutex::new(generation),

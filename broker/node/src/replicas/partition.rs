@@ -34,6 +34,7 @@ use model::{NodeId, Offset, TopicPartition, Uuid};
 use parking_lot::Mutex;
 use storage::{Log, LogAccess};
 
+use super::packed::Notes;
 use super::purgatory::WaiterList;
 use super::read_positions::ReadPositions;
 use super::watch::{Position, Watches};
@@ -103,6 +104,7 @@ pub(super) struct PartitionState<E: Env> {
     change_entry: ChangeEntry,
     /// The high watermark in the last response to each follower. Empty unless consumers may read from followers.
     announced: Vec<(NodeId, Offset)>,
+    pub(super) notes: Notes,
 }
 
 impl<E: Env> Partition<E> {
@@ -124,6 +126,7 @@ impl<E: Env> Partition<E> {
             watches: Watches::default(),
             change_entry: ChangeEntry::new(changed),
             announced: Vec::new(),
+            notes: Notes::default(),
         };
 
         Self {

@@ -35,6 +35,8 @@ mod throttle;
 mod topic_policies;
 mod transaction_coordinator;
 mod transactional_writes;
+mod transport;
+mod zones;
 
 use std::collections::BTreeSet;
 use std::ops::Range;

@@ -1,6 +1,7 @@
 //! Typed access to validated entries: the configured value, or else Kafka's default.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use controller::config::{BrokerSetting, ConfigKey, ConfigValue, SettingValue, broker_key};
@@ -81,6 +82,13 @@ impl<'a> Entries<'a> {
             .to_lowercase()
             .parse()
             .map_err(|_| self.error(key, format!("{key} must be true or false, not '{value}'")))
+    }
+
+    pub(super) fn own_number(&self, key: &str, range: RangeInclusive<u64>) -> Result<u64, ConfigError> {
+        let value = self.own_text(key);
+        let message =
+            || format!("{key} must be a number from {} to {}, not '{value}'", range.start(), range.end());
+        value.parse().ok().filter(|number| range.contains(number)).ok_or_else(|| self.error(key, message()))
     }
 
     pub(super) fn own_positive(&self, key: &str) -> Result<u64, ConfigError> {

@@ -30,6 +30,11 @@ pub(super) const RESTORE_EXCLUDED: &str = "ottla.restore.exclude.topics";
 pub(super) const RESTORE_BROKERS: &str = "ottla.restore.brokers";
 pub(super) const BACKUP_AT_SHUTDOWN: &str = "ottla.remote.backup.at.shutdown";
 pub(super) const REMOTE_MEMORY: &str = "ottla.remote.memory.bytes";
+pub(super) const TRANSPORT_ENABLE: &str = "ottla.transport.enable";
+pub(super) const TRANSPORT_URL: &str = "ottla.transport.url";
+pub(super) const TRANSPORT_MEMORY: &str = "ottla.transport.memory.bytes";
+pub(super) const TRANSPORT_PACK_MIN: &str = "ottla.transport.pack.min.bytes";
+pub(super) const TRANSPORT_WINDOW: &str = "ottla.transport.window.ms";
 pub(super) const SUPER_USERS: &str = "super.users";
 pub(super) const ALLOW_WITHOUT_ACLS: &str = "allow.everyone.if.no.acl.found";
 pub(super) const ENFORCE: &str = "ottla.authorizer.enforce";
@@ -260,6 +265,38 @@ pub const OWN_KEYS: &[OwnKey] = &[
         default: "",
         doc: "Memory for uploads, downloads and their indexes, from 2 MiB to 2 GiB. If empty, 1/16 of the memory \
               limit up to 512 MiB, or 128 MiB without a limit.",
+    },
+    OwnKey {
+        name: TRANSPORT_ENABLE,
+        is_per_listener: false,
+        default: "false",
+        doc: "Enables the [bucket transport](../concepts/zones.md#replication-through-the-bucket), for topics with \
+              `ottla.transport=bucket`. It needs `ottla.remote.url` and `broker.rack`.",
+    },
+    OwnKey {
+        name: TRANSPORT_URL,
+        is_per_listener: false,
+        default: "",
+        doc: "Another bucket for the transport, with the other settings of `ottla.remote.url`. All brokers need the same.",
+    },
+    OwnKey {
+        name: TRANSPORT_MEMORY,
+        is_per_listener: false,
+        default: "",
+        doc: "Memory for the batches on their way through the bucket, from 1 MiB to 1 GiB. If empty, 1/16 of the memory \
+              limit up to 512 MiB, or 128 MiB without a limit.",
+    },
+    OwnKey {
+        name: TRANSPORT_PACK_MIN,
+        is_per_listener: false,
+        default: "131072",
+        doc: "Less than this in one window is sent directly, because the requests would cost more. At most 4 MiB.",
+    },
+    OwnKey {
+        name: TRANSPORT_WINDOW,
+        is_per_listener: false,
+        default: "200",
+        doc: "The time between two packs, from 1 to 1000. A shorter one lowers the latency, and needs more requests.",
     },
     OwnKey {
         name: RESTORE_POINT,

@@ -11,7 +11,7 @@ use node::{MemoryConfig, NodeConfig, REQUEST_MEMORY_BYTES_DEFAULT};
 use storage::LogMemory;
 
 use super::entries::Entries;
-use super::keys::{MEMORY_LIMIT, REMOTE_MEMORY};
+use super::keys::{MEMORY_LIMIT, REMOTE_MEMORY, TRANSPORT_ENABLE, TRANSPORT_MEMORY};
 use super::{ConfigError, Remark};
 
 pub(super) const REQUEST_POOL: &str = broker_settings::QUEUED_MAX_REQUEST_BYTES.name();
@@ -102,6 +102,11 @@ impl MemoryBudget {
         self.share(16).min(512 << 20)
     }
 
+    /// The pool of the bucket transport, which is taken from there too.
+    pub(super) fn transport_bytes(self) -> usize {
+        self.remote_bytes()
+    }
+
     /// The defaults that are lower than Kafka's under this limit.
     pub(super) fn defaults(self, entries: &Entries<'_>) -> BTreeMap<&'static str, String> {
         let positive = |number: i64| usize::try_from(number).ok().filter(|number| *number > 0);
@@ -114,7 +119,9 @@ impl MemoryBudget {
             .min(positive(entries.long(broker_settings::QUEUED_MAX_REQUEST_BYTES)).unwrap_or(usize::MAX));
         let connection_count = if self.share(1) < AMPLE_LIMIT_BYTES {
             let remote_bytes = if entries.own_text(bucket::URL).is_empty() { 0 } else { self.remote_bytes() };
-            (self.share(4) - remote_bytes) / self.connection_bytes()
+            let has_transport = entries.own_boolean(TRANSPORT_ENABLE).unwrap_or(false);
+            let transport_bytes = if has_transport { self.transport_bytes() } else { 0 };
+            (self.share(4) - remote_bytes - transport_bytes) / self.connection_bytes()
         } else {
             usize::MAX
         };
@@ -154,6 +161,7 @@ impl MemoryBudget {
             node.memory.replica_response_bytes_max * 4,
             node.memory.arriving_request_bytes,
             node.remote.as_ref().map_or(0, |remote| remote.memory_bytes),
+            node.transport.as_ref().map_or(0, |transport| transport.memory_bytes),
             node.memory.fetch_session_bytes,
             node.memory.share_group_bytes,
             node.memory.audit_bytes,
@@ -174,6 +182,7 @@ impl MemoryBudget {
             OFFSET_MAP,
             REPLICA_RESPONSE,
             REMOTE_MEMORY,
+            TRANSPORT_MEMORY,
         ];
 
         let is_cause = |key: &&str| match *key {
@@ -260,6 +269,25 @@ mod tests {
         let remarks = read(Some(64), &format!("{BUCKET}{REMOTE_MEMORY}=60000000")).unwrap().remarks;
         assert!(format!("{remarks:?}").contains(REMOTE_MEMORY));
         assert!(read(None, &format!("{BUCKET}{REMOTE_MEMORY}=1000")).is_err());
+    }
+
+    #[test]
+    fn the_pool_of_the_transport_fits_into_the_limit() {
+        const TRANSPORT: &str = "ottla.remote.url=file:///bucket\nottla.transport.enable=true\n";
+        for (limit_mib, pool_mib) in [(Some(32), 2), (Some(1024), 64), (Some(4096), 256), (None, 128)] {
+            let settings = read(limit_mib, TRANSPORT).unwrap();
+            assert_eq!(settings.node.transport.unwrap().memory_bytes, pool_mib * MIB);
+            assert_eq!(settings.remarks, []);
+        }
+
+        for (keys, error) in [
+            ("ottla.transport.enable=true".to_owned(), "needs a bucket"),
+            (format!("{TRANSPORT}ottla.transport.url=packs"), "ottla.transport.url must be"),
+            (format!("{TRANSPORT}ottla.transport.window.ms=0"), "from 1 to 1000"),
+        ] {
+            let found = read(None, &keys).unwrap_err().to_string();
+            assert!(found.contains(error), "{found}");
+        }
     }
 
     /// The request pool, the largest request, the offset map and the connections.

@@ -32,17 +32,7 @@ pub(super) fn read(
         return check_without_bucket(entries, remarks).map(|()| None);
     };
 
-    let number = |key, range: RangeInclusive<u64>| {
-        let value = entries.own_text(key);
-        let message =
-            || format!("{key} must be a number from {} to {}, not '{value}'", range.start(), range.end());
-        value
-            .parse()
-            .ok()
-            .filter(|number| range.contains(number))
-            .ok_or_else(|| entries.error(key, message()))
-    };
-
+    let number = |key, range| entries.own_number(key, range);
     let restore = match restore(entries)? {
         Some(restore) => {
             Some(RestoreConfig { broker_count: number(RESTORE_BROKERS, 0..=10_000)? as usize, ..restore })
@@ -137,7 +127,11 @@ fn check_without_bucket(entries: &Entries<'_>, remarks: &mut Vec<Remark>) -> Res
     Ok(())
 }
 
-fn warn_about_ignored(entries: &Entries<'_>, (prefix, missing): (&str, &str), remarks: &mut Vec<Remark>) {
+pub(super) fn warn_about_ignored(
+    entries: &Entries<'_>,
+    (prefix, missing): (&str, &str),
+    remarks: &mut Vec<Remark>,
+) {
     let ignored = OWN_KEYS
         .iter()
         .filter(|key| key.name.starts_with(prefix) && entries.own_text(key.name) != key.default);

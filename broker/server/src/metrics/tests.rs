@@ -131,6 +131,8 @@ fn view() -> NodeView {
     };
     NodeView {
         remote: None,
+        has_zone: false,
+        has_transport: false,
         backup: None,
         restore: None,
         topic_restores: Vec::new(),

@@ -45,6 +45,9 @@ impl Json for ClientConnection {
         object.insert("throttledMs".to_owned(), self.throttled_ms.json(version));
         object.insert("hasMoreTopics".to_owned(), self.has_more_topics.json(version));
         object.insert("topics".to_owned(), self.topics.json(version));
+        if self.overflow_bytes != 0 {
+            object.insert("overflowBytes".to_owned(), self.overflow_bytes.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -67,6 +70,7 @@ impl Sample for ClientConnection {
             throttled_ms: Sample::sample(random, version),
             has_more_topics: Sample::sample(random, version),
             topics: Sample::sample(random, version),
+            overflow_bytes: Sample::sample(random, version),
         }
     }
 }

@@ -81,6 +81,9 @@ impl Json for PartitionData {
             object.insert("preferredReadReplica".to_owned(), self.preferred_read_replica.json(version));
         }
         object.insert("records".to_owned(), self.records.json(version));
+        if version >= 12 && !self.batch_references.is_empty() {
+            object.insert("batchReferences".to_owned(), self.batch_references.json(version));
+        }
         Value::Object(object)
     }
 }
@@ -107,6 +110,7 @@ impl Sample for PartitionData {
             aborted_transactions: Sample::sample(random, version),
             preferred_read_replica: if version >= 11 { Sample::sample(random, version) } else { -1 },
             records: Sample::sample(random, version),
+            batch_references: Vec::new(),
         }
     }
 }
@@ -168,6 +172,26 @@ impl Json for AbortedTransaction {
 impl Sample for AbortedTransaction {
     fn sample(random: &mut Random, version: i16) -> Self {
         Self { producer_id: Sample::sample(random, version), first_offset: Sample::sample(random, version) }
+    }
+}
+
+impl Json for BatchReference {
+    fn json(&self, version: i16) -> Value {
+        let mut object = Map::new();
+        object.insert("packId".to_owned(), self.pack_id.json(version));
+        object.insert("position".to_owned(), self.position.json(version));
+        object.insert("header".to_owned(), self.header.json(version));
+        Value::Object(object)
+    }
+}
+
+impl Sample for BatchReference {
+    fn sample(random: &mut Random, version: i16) -> Self {
+        Self {
+            pack_id: Sample::sample(random, version),
+            position: Sample::sample(random, version),
+            header: Sample::sample(random, version),
+        }
     }
 }
 

@@ -146,6 +146,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::CutBackup, Some((0, 0)), None),
     (ApiKey::DescribeBrokerProblems, Some((0, 0)), None),
     (ApiKey::AccessBackupSecret, Some((0, 0)), None),
+    (ApiKey::LoadPack, Some((0, 0)), None),
 ];
 
 #[cfg(test)]

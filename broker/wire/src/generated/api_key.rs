@@ -112,4 +112,5 @@ crate::api_key::api_keys! {
     20017 CutBackup 0..=0 Some(0);
     20018 DescribeBrokerProblems 0..=0 Some(0);
     20019 AccessBackupSecret 0..=0 Some(0);
+    20020 LoadPack 0..=0 Some(0);
 }

@@ -80,6 +80,7 @@ pub struct ClientConnection {
     pub throttled_ms: i64,
     pub has_more_topics: bool,
     pub topics: Vec<ClientTopic>,
+    pub overflow_bytes: i64,
 }
 
 impl ClientConnection {
@@ -99,7 +100,14 @@ impl ClientConnection {
         let throttled_ms = d.i64()?;
         let has_more_topics = d.bool()?;
         let topics = d.array(true, |d| ClientTopic::decode(d, version))?;
-        d.skip_tagged_fields()?;
+        let mut overflow_bytes = 0;
+        d.tagged_fields(|d, tag| {
+            match tag {
+                0 => overflow_bytes = d.i64()?,
+                _ => return Ok(false),
+            }
+            Ok(true)
+        })?;
         Ok(Self {
             connection_id,
             principal,
@@ -116,6 +124,7 @@ impl ClientConnection {
             throttled_ms,
             has_more_topics,
             topics,
+            overflow_bytes,
         })
     }
 
@@ -153,7 +162,15 @@ impl ClientConnection {
         for item in &self.topics {
             item.encode(e, version)?;
         }
-        e.no_tagged_fields();
+        let has_overflow_bytes = self.overflow_bytes != 0;
+        e.unsigned_varint(u32::from(has_overflow_bytes));
+        if has_overflow_bytes {
+            e.tagged_field(0, |e| {
+                e.i64(self.overflow_bytes);
+                Ok(())
+            })?;
+        }
+
         Ok(())
     }
 }

@@ -129,6 +129,7 @@ pub struct PartitionData {
     pub aborted_transactions: Option<Vec<AbortedTransaction>>,
     pub preferred_read_replica: i32,
     pub records: Option<Records>,
+    pub batch_references: Vec<BatchReference>,
 }
 
 impl Default for PartitionData {
@@ -145,6 +146,7 @@ impl Default for PartitionData {
             aborted_transactions: Some(Default::default()),
             preferred_read_replica: -1,
             records: None,
+            batch_references: Vec::new(),
         }
     }
 }
@@ -163,12 +165,14 @@ impl PartitionData {
         let aborted_transactions = d.nullable_array(flexible, |d| AbortedTransaction::decode(d, version))?;
         let preferred_read_replica = if version >= 11 { d.i32()? } else { -1 };
         let records = d.nullable_records(flexible)?;
+        let mut batch_references = Vec::new();
         if flexible {
             d.tagged_fields(|d, tag| {
                 match tag {
                     0 => diverging_epoch = EpochEndOffset::decode(d, version)?,
                     1 => current_leader = LeaderIdAndEpoch::decode(d, version)?,
                     2 => snapshot_id = SnapshotId::decode(d, version)?,
+                    20000 => batch_references = d.array(true, |d| BatchReference::decode(d, version))?,
                     _ => return Ok(false),
                 }
                 Ok(true)
@@ -186,6 +190,7 @@ impl PartitionData {
             aborted_transactions,
             preferred_read_replica,
             records,
+            batch_references,
         })
     }
 
@@ -227,12 +232,19 @@ impl PartitionData {
                 e.records(value, flexible)?;
             }
         }
+        if version < 12 && !self.batch_references.is_empty() {
+            return Err(EncodeError::FieldAbsent { field: "PartitionData.batch_references", version });
+        }
         if flexible {
             let has_diverging_epoch = self.diverging_epoch != EpochEndOffset::default();
             let has_current_leader = self.current_leader != LeaderIdAndEpoch::default();
             let has_snapshot_id = self.snapshot_id != SnapshotId::default();
+            let has_batch_references = !self.batch_references.is_empty();
             e.unsigned_varint(
-                u32::from(has_diverging_epoch) + u32::from(has_current_leader) + u32::from(has_snapshot_id),
+                u32::from(has_diverging_epoch)
+                    + u32::from(has_current_leader)
+                    + u32::from(has_snapshot_id)
+                    + u32::from(has_batch_references),
             );
             if has_diverging_epoch {
                 e.tagged_field(0, |e| {
@@ -249,6 +261,15 @@ impl PartitionData {
             if has_snapshot_id {
                 e.tagged_field(2, |e| {
                     self.snapshot_id.encode(e, version)?;
+                    Ok(())
+                })?;
+            }
+            if has_batch_references {
+                e.tagged_field(20000, |e| {
+                    e.array_len(self.batch_references.len(), true)?;
+                    for item in &self.batch_references {
+                        item.encode(e, version)?;
+                    }
                     Ok(())
                 })?;
             }
@@ -380,6 +401,37 @@ impl AbortedTransaction {
         let flexible = version >= 12;
         e.i64(self.producer_id);
         e.i64(self.first_offset);
+        if flexible {
+            e.no_tagged_fields();
+        }
+        Ok(())
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct BatchReference {
+    pub pack_id: i64,
+    pub position: i32,
+    pub header: Bytes,
+}
+
+impl BatchReference {
+    pub(super) fn decode(d: &mut Decoder, version: i16) -> Result<Self, DecodeError> {
+        let flexible = version >= 12;
+        let pack_id = d.i64()?;
+        let position = d.i32()?;
+        let header = d.bytes(flexible)?;
+        if flexible {
+            d.skip_tagged_fields()?;
+        }
+        Ok(Self { pack_id, position, header })
+    }
+
+    pub(super) fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
+        let flexible = version >= 12;
+        e.i64(self.pack_id);
+        e.i32(self.position);
+        e.bytes(&self.header, flexible)?;
         if flexible {
             e.no_tagged_fields();
         }

@@ -135,6 +135,7 @@ pub const OFFSETS_TOPIC_NUM_PARTITIONS: BrokerSetting<i32> = Setting::named("off
 pub const OFFSETS_TOPIC_REPLICATION_FACTOR: BrokerSetting<i16> =
     Setting::named("offsets.topic.replication.factor");
 pub const OFFSETS_TOPIC_SEGMENT_BYTES: BrokerSetting<i32> = Setting::named("offsets.topic.segment.bytes");
+pub const OTTLA_CLIENT_ZONES: BrokerSetting<String> = Setting::named("ottla.client.zones");
 pub const OTTLA_LOG_LEVEL: BrokerSetting<String> = Setting::named("ottla.log.level");
 pub const OTTLA_REMOTE_BACKUP_COMMIT_PAUSE_MS: BrokerSetting<i32> =
     Setting::named("ottla.remote.backup.commit.pause.ms");

@@ -37,6 +37,7 @@ pub const MIN_COMPACTION_LAG_MS: TopicSetting<i64> = Setting::named("min.compact
 pub const MIN_INSYNC_REPLICAS: TopicSetting<i32> = Setting::named("min.insync.replicas");
 pub const OTTLA_REMOTE_UPLOAD_INTERVAL_MS: TopicSetting<i64> =
     Setting::named("ottla.remote.upload.interval.ms");
+pub const OTTLA_TRANSPORT: TopicSetting<String> = Setting::named("ottla.transport");
 pub const PREALLOCATE: TopicSetting<bool> = Setting::named("preallocate");
 pub const REMOTE_COPY_LAG_BYTES: TopicSetting<i64> = Setting::named("remote.copy.lag.bytes");
 pub const REMOTE_COPY_LAG_MS: TopicSetting<i64> = Setting::named("remote.copy.lag.ms");

@@ -88,6 +88,7 @@ no_changes!(
     ControllerRegistrationRequest,
     CopyGroupOffsetsRequest,
     CutBackupRequest,
+    LoadPackRequest,
     DeleteShareGroupStateRequest,
     EndQuorumEpochRequest,
     FetchSnapshotRequest,

@@ -58,6 +58,7 @@ on_cluster!(AllocateProducerIdsRequest: ClusterAction);
 on_cluster!(AlterBackupStateRequest: ClusterAction, error_message);
 on_cluster!(CheckBackupPartitionsRequest: ClusterAction, error_message);
 on_cluster!(CopyGroupOffsetsRequest: ClusterAction, error_message);
+on_cluster!(LoadPackRequest: ClusterAction, error_message);
 on_cluster!(CutBackupRequest: ClusterAction, error_message);
 on_cluster!(DescribeResourceOwnersRequest: ClusterAction, error_message);
 on_cluster!(AlterResourceOwnersRequest: ClusterAction, error_message);

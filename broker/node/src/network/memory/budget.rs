@@ -75,7 +75,7 @@ impl Budget {
         let [key_high, key_low, version_high, version_low] = *frame.first_chunk()?;
         let version = i16::from_be_bytes([version_high, version_low]);
         match (listener, ApiKey::from_i16(i16::from_be_bytes([key_high, key_low]))) {
-            (ListenerRole::Broker, Some(Fetch | OffsetForLeaderEpoch | ListOffsets)) => {
+            (ListenerRole::Broker, Some(Fetch | OffsetForLeaderEpoch | ListOffsets | LoadPack)) => {
                 Some(Self::Replication)
             }
             (

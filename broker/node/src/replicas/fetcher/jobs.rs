@@ -24,6 +24,7 @@ use super::lanes::{Job, JobKind, JobOutcome};
 use super::response::{Follower, common_end};
 use super::session::FollowerSession;
 use crate::logs::{LogOwner, PartitionKey};
+use crate::metrics::Fallback;
 use crate::replicas::partition::{FollowedLeader, Partition};
 use crate::replicas::truncation::Truncation;
 
@@ -70,7 +71,7 @@ pub(super) fn from_response<E: Env>(
     let mut appends = Vec::new();
 
     for topic in response.responses {
-        for data in topic.partitions {
+        for mut data in topic.partitions {
             let key = (topic.topic_id, data.partition_index);
             let Some(followed) = followed.get(&key) else { continue };
             if !session.contains(&key) {
@@ -84,6 +85,7 @@ pub(super) fn from_response<E: Env>(
                 continue;
             }
 
+            resolve_references(manager, followed.following, &mut data);
             let size_bytes = data.records.as_ref().and_then(Records::as_bytes).map_or(0, |bytes| bytes.len());
             if size_bytes > 0 {
                 session.on_records(key);
@@ -99,6 +101,22 @@ pub(super) fn from_response<E: Env>(
     let creations = new_logs_by_dir.into_iter().map(|(dir, logs)| creation_job(manager, dir, logs));
     let truncations = diverged_by_dir.into_iter().map(|(dir, logs)| truncation_job(manager, dir, logs));
     creations.chain(truncations).chain(appends).collect()
+}
+
+/// Replaces references by the batches that they stand for, so that all later steps see an ordinary response.
+fn resolve_references<E: Env>(
+    manager: &FetcherManager<E>,
+    following: FollowedLeader,
+    data: &mut PartitionData,
+) {
+    let references = std::mem::take(&mut data.batch_references);
+    if references.is_empty() {
+        return;
+    }
+
+    let resolved = manager.held.resolve(following.leader, &references);
+    manager.node.metrics.transport.count_fallback(Fallback::Unresolved, resolved.unresolved_bytes);
+    data.records = Some(Records::Bytes(resolved.records));
 }
 
 fn diverging_epoch(data: &PartitionData) -> Option<EpochEnd> {

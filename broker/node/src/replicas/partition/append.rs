@@ -11,10 +11,12 @@ use std::sync::Arc;
 
 use env::Env;
 use model::{LeaderEpoch, Offset};
+use records::BatchHeader;
 use storage::{AppendError, AppendInfo, Log, LogAccess, Pages, ProducedBatch, ReadError};
 
 use super::{Locked, Partition, PartitionError, PartitionState};
 use crate::logs::create_files_with;
+use crate::replicas::PackPlace;
 
 /// The replicas that must have a batch before it is acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,16 +39,30 @@ pub(crate) struct LeaderAppend {
 
 impl<E: Env> Partition<E> {
     /// Appends without waiting. After [`AppendError::Missing`], use [`Partition::append_waiting`].
+    ///
+    /// With a `place`, the followers that hold the batch are sent a reference to it. A failed append leaves the place.
     pub(crate) fn append_inline(
         &self,
         batch: &ProducedBatch,
         acks: Acks,
+        place: &mut Option<PackPlace>,
     ) -> Result<LeaderAppend, PartitionError> {
+        assert!(place.is_none() || !batch.is_rebuilt(), "a pack has the bytes that the producer has sent");
         let mut state = self.lock();
         let epoch = self.admit(&state, batch, acks).map_err(|error| state.record_refusal(batch, error))?;
 
         match state.log.append_as_leader(batch, epoch, &Pages::default()) {
-            Ok(info) => Ok(self.finish_append(state, batch, info, epoch)),
+            Ok(info) => {
+                if let Some(place) = place.take().filter(|_| !info.is_duplicate) {
+                    let stored = BatchHeader {
+                        base_offset: info.first_offset,
+                        leader_epoch: epoch,
+                        ..*batch.header()
+                    };
+                    state.notes.add(stored, place);
+                }
+                Ok(self.finish_append(state, batch, info, epoch))
+            }
             // The batch is not refused, because the caller goes on with it.
             Err(error @ AppendError::Missing(_)) => Err(error.into()),
             Err(error) => Err(state.record_refusal(batch, error.into())),

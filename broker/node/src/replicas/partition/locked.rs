@@ -177,6 +177,7 @@ impl<E: Env> Locked<'_, E> {
         }
         state.position = after;
         partition.published.store(&after);
+        state.notes.follow(&before, &after);
 
         let must_announce = after.announces_commits && before.high_watermark != after.high_watermark;
         if must_announce {

@@ -63,7 +63,7 @@ impl Replica {
     }
 
     fn append(&self) -> Result<LeaderAppend, ErrorCode> {
-        self.partition.append_inline(&self.batch, Acks::All).map_err(|error| error.code())
+        self.partition.append_inline(&self.batch, Acks::All, &mut None).map_err(|error| error.code())
     }
 
     fn follower_confirms(&self, written: LeaderAppend) {

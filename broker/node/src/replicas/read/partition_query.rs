@@ -174,7 +174,9 @@ impl<E: Env> PartitionQuery<'_, E> {
 
         let log_end = locked.log().log_end_offset();
         if !self.is_follower_full() {
-            return Step::Read(self.read_request(log_end, self.fetch.max_bytes));
+            let end =
+                locked.notes.end_of_unheld(follower.node_id, self.fetch.fetch_offset).unwrap_or(log_end);
+            return Step::Read(self.read_request(end, self.fetch.max_bytes));
         }
 
         // A full follower only learns the offsets that its retention needs, unless the topic may use the reserved disk
@@ -261,7 +263,7 @@ impl<E: Env> PartitionQuery<'_, E> {
 
         // A follower needs a new high watermark at once if consumers may be reading from it.
         if let Some(follower) = self.conditions.follower
-            && self.replicas.node.config.has_rack_aware_replica_selector
+            && self.replicas.node.has_follower_reads()
             && locked.announce_high_watermark(follower.node_id)
         {
             read.ends_wait = true;

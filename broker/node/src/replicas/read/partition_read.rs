@@ -6,9 +6,10 @@ use env::{Env, FileOf, Part};
 use model::{ErrorCode, Instant, NodeId, Offset};
 use replication::EpochEnd;
 use storage::{AbortedTransaction, ReadError, ReadRequest, ReadSlice};
+use wire::fetch_response::BatchReference;
 
 use crate::replicas::peers::others_in_sync;
-use crate::replicas::{Activity, Partition, ReplicaManager};
+use crate::replicas::{Activity, Partition, PartitionFetch, ReplicaManager};
 
 /// The result of reading one partition.
 pub(crate) struct PartitionRead<E: Env> {
@@ -73,6 +74,28 @@ impl<E: Env> PartitionRead<E> {
         if let Some(aborted) = &mut self.aborted {
             aborted.clear();
         }
+    }
+
+    /// Replaces the records by references, if the follower holds the first batch. Returns those, and leaves the size of
+    /// their batches in `size_bytes`.
+    pub(crate) fn replace_by_references(
+        &mut self,
+        follower: NodeId,
+        fetch: &PartitionFetch,
+    ) -> Vec<BatchReference> {
+        let Some(end) = self.end_offset.filter(|_| self.size_bytes > 0) else { return Vec::new() };
+        let Some(mut locked) = self.partition.as_ref().and_then(|partition| partition.try_lock()) else {
+            return Vec::new();
+        };
+
+        // The lock was released since the read. A note of a later epoch would bypass that read's check for divergence.
+        let (references, size_bytes) =
+            locked.notes.take_references(follower, fetch.current_leader_epoch, fetch.fetch_offset..end);
+        if !references.is_empty() {
+            self.parts = Vec::new();
+            self.size_bytes = size_bytes;
+        }
+        references
     }
 
     /// The result for a partition that the client may not read. The fetch still waits for its other partitions.

@@ -28,6 +28,8 @@ pub enum Suite {
     Coordinator,
     Transactions,
     Share,
+    /// The unit tests of `node`.
+    NodeUnit,
     /// `broker/node/tests/simulated`.
     Node,
 }
@@ -45,6 +47,7 @@ impl Suite {
             Suite::Coordinator => "ottla_coordinator",
             Suite::Transactions => "ottla_transactions",
             Suite::Share => "ottla_share",
+            Suite::NodeUnit => "ottla_node",
             Suite::Node => "simulated",
         }
     }
@@ -130,6 +133,16 @@ pub fn detecting_test(mistake: Mistake) -> Test {
             Node.test("cluster::deleted_records_do_not_come_back_with_another_leader"),
         Mistake::RepeatedBatchIsAnsweredAtOnce =>
             Node.test("cluster::one_follower::neither_a_batch_nor_its_retry_is_acknowledged_before_the_follower_has_it"),
+        Mistake::UnresolvedReferenceIsSkipped =>
+            Node.test("cluster::transport::a_follower_that_lacks_one_batch_of_a_pack_skips_nothing"),
+        Mistake::ReferenceIsSentAgain =>
+            Node.test("cluster::transport::a_follower_that_lacks_one_batch_of_a_pack_skips_nothing"),
+        Mistake::NotesOutliveTheirBatches =>
+            NodeUnit.test("replicas::packed::notes::tests::notes_end_with_a_truncation_a_role_or_their_commit"),
+        Mistake::DirectBatchOvertakesAPack =>
+            Node.test("cluster::transport::a_connections_batches_keep_their_order_while_the_route_changes"),
+        Mistake::WaitingWritesEndWithTheirConnection =>
+            Node.test("cluster::transport::only_writes_without_acks_outlive_their_connection"),
         Mistake::UnansweredIsrChangeIsRefused =>
             Replication.test("leader::tests::the_maximal_isr_is_kept_while_an_outcome_is_unknown"),
         Mistake::TooSmallIsrCommits =>
