@@ -68,6 +68,8 @@ pub struct ConnectedClient {
     pub bytes_out: i64,
     /// How long quotas have delayed it.
     pub throttled: Duration,
+    /// The bytes of its records that have bypassed the bucket transport, because it would have fallen behind.
+    pub overflow_bytes: i64,
     /// The topics that it has written or read.
     pub topics: BTreeMap<String, TopicUse>,
     /// Whether it has used more topics than the brokers list.
@@ -184,6 +186,7 @@ impl From<ClientConnection> for ConnectedClient {
             bytes_in: connection.bytes_in,
             bytes_out: connection.bytes_out,
             throttled: connection.throttled,
+            overflow_bytes: connection.overflow_bytes,
             topics: connection.topics,
             has_more_topics: connection.has_more_topics,
         }
@@ -234,6 +237,7 @@ impl ConnectedClient {
             "bytesIn": self.bytes_in,
             "bytesOut": self.bytes_out,
             "throttledMs": millis(self.throttled),
+            "overflowBytes": self.overflow_bytes,
             "topics": topics.collect::<Vec<_>>(),
             "hasMoreTopics": self.has_more_topics,
         })
@@ -246,6 +250,7 @@ impl ConnectedClient {
         self.bytes_in = self.bytes_in.saturating_add(other.bytes_in);
         self.bytes_out = self.bytes_out.saturating_add(other.bytes_out);
         self.throttled = self.throttled.saturating_add(other.throttled);
+        self.overflow_bytes = self.overflow_bytes.saturating_add(other.overflow_bytes);
         self.has_more_topics |= other.has_more_topics;
 
         for (name, usage) in &other.topics {
@@ -344,6 +349,7 @@ mod tests {
             bytes_in: 100,
             bytes_out: 0,
             throttled: Duration::ZERO,
+            overflow_bytes: 4,
             topics: [("orders".to_owned(), usage)].into(),
             has_more_topics: false,
         }
@@ -363,6 +369,7 @@ mod tests {
             [&web["ageMs"], &web["idleMs"], &web["bytesIn"], &web["topics"][0]["bytesWritten"]],
             [600_000, 3000, 200, 20]
         );
+        assert_eq!(web["overflowBytes"], 8);
         assert_eq!(
             clients.describe_use("orders").unwrap(),
             "used by 2 connected clients: User:shop at 192.0.2.7 (client id web, wrote 3s ago), \

@@ -63,6 +63,8 @@ pub struct ClientConnection {
     pub bytes_out: i64,
     /// How long quotas have delayed it in total.
     pub throttled: Duration,
+    /// The bytes of its records that have bypassed the bucket transport, because it would have fallen behind.
+    pub overflow_bytes: i64,
     /// The topics that it has written or read, and that the caller may describe.
     pub topics: BTreeMap<String, TopicUse>,
     /// Whether it has used more topics than the broker lists.
@@ -204,6 +206,7 @@ fn connection(broker: NodeId, listed: response::ClientConnection) -> ClientConne
         bytes_in: listed.bytes_in,
         bytes_out: listed.bytes_out,
         throttled: optional_duration(listed.throttled_ms).unwrap_or_default(),
+        overflow_bytes: listed.overflow_bytes,
         topics: topics.collect(),
         has_more_topics: listed.has_more_topics,
     }

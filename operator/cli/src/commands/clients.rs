@@ -11,7 +11,7 @@ use serde_json::json;
 
 use crate::session::connect::{Connect, GRACE};
 use crate::terminal::failure::{CommandError, CommandResult, DIFFERENT, note};
-use crate::terminal::output::{self, Format, OutputArgs, Row, View, join};
+use crate::terminal::output::{self, Format, OutputArgs, Row, View, counted, join};
 use crate::terminal::size::format_bytes;
 
 /// The most topics in a cell, unless the table is wide.
@@ -64,10 +64,18 @@ pub async fn run(env: Machine, args: ListClients) -> CommandResult {
     let view = View {
         kind: "Client",
         columns: &["PRINCIPAL", "ADDRESS", "CLIENT-ID", "SOFTWARE", "AGE", "IN", "OUT", "WRITES", "READS"],
-        wide_columns: &["LISTENER", "BROKERS", "CONNECTIONS", "IDLE", "THROTTLED"],
+        wide_columns: &["LISTENER", "BROKERS", "CONNECTIONS", "IDLE", "THROTTLED", "OVERFLOW"],
         rows: listed.iter().map(|client| row(client, args.output.output)).collect(),
     };
     output::print_with(&view, args.output, &json!({"unknown": unknown}))?;
+
+    let overflowing_count = listed.iter().filter(|client| client.overflow_bytes > 0).count();
+    if overflowing_count > 0 && args.output.output == Format::Table {
+        note(&format!(
+            "records of {} have bypassed the bucket transport to keep up; see OVERFLOW with -o wide",
+            counted(overflowing_count, "client")
+        ));
+    }
 
     if !unknown.is_empty() {
         note(&format!("warning: other clients are unknown ({causes})"));
@@ -118,6 +126,7 @@ fn row(client: &ConnectedClient, format: Format) -> Row {
         client.connections.len().to_string(),
         format_age(client.idle),
         format!("{:.1}s", client.throttled.as_secs_f64()),
+        format_bytes(Some(client.overflow_bytes)),
     ];
     Row {
         name: printable(&format!("{}@{}", identity.principal, identity.host)),

@@ -4,7 +4,7 @@ import { h, listed } from "../lib/dom.js";
 import { bytes, duration, UNKNOWN } from "../lib/format.js";
 import { searchBox } from "../lib/forms.js";
 import { pagedTable } from "../lib/tables.js";
-import { empty, heading, muted, notice } from "../lib/widgets.js";
+import { badge, empty, heading, muted, notice } from "../lib/widgets.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Column, Page } from "../lib/tables.js" */
@@ -21,12 +21,14 @@ import { empty, heading, muted, notice } from "../lib/widgets.js";
  * @property {number} bytesIn
  * @property {number} bytesOut
  * @property {number} throttledMs
+ * @property {number} overflowBytes
  * @property {{written: Topics, read: Topics}} topics
  * @property {boolean} hasMoreTopics
  */
 /** @typedef {{clients: Page<Client>, unknown: string[]}} Listing */
 
 const ONLY_CONNECTED = "A client that is not connected now, such as a nightly job, is not listed.";
+const OVERFLOW = "These records have bypassed the bucket transport, so that the producer keeps its rate. Raise its batch.size and linger.ms.";
 
 /**
  * @param {View} view
@@ -41,11 +43,13 @@ function columns(view) {
     count > names.length && muted(` +${count - names.length}`),
     hasMoreTopics && muted(" (incomplete)"),
   ];
+  /** @type {(client: Client) => Content} */
+  const overflow = ({ overflowBytes }) => overflowBytes > 0 && h("div", {}, badge("info", `Overflow: ${bytes(overflowBytes)}`, OVERFLOW));
   return [
     { title: "Principal", style: "name", sort: "", cell: (client) => client.principal },
     { title: "Client", style: "name", cell: (client) => twoLines(client.clientId || UNKNOWN, client.software ?? "unknown software") },
     { title: "Address", cell: (client) => twoLines(client.host, client.listener) },
-    { title: "Writes", style: "name", cell: (client) => topics(client, client.topics.written) },
+    { title: "Writes", style: "name", cell: (client) => [topics(client, client.topics.written), overflow(client)] },
     { title: "Reads", style: "name", cell: (client) => topics(client, client.topics.read) },
     { title: "Age", style: "number minor", cell: (client) => duration(client.ageMs / 1000) },
     { title: "In", style: "number", sort: "in", cell: (client) => bytes(client.bytesIn) },
