@@ -66,6 +66,7 @@ pub use session::DescribedSession;
 pub use share_offsets::{OffsetKind, ShareOffset, ShareOffsets};
 pub use topic_restores::{TopicRestore, TopicRestoreState};
 pub use topics::{CreateTopic, CreatedTopic, DescribedPartition, DescribedTopic, NewPartitions};
+pub use traffic::{TopicZoneTraffic, ZoneTraffic};
 pub use transactions::{
     ActiveProducer, DescribedTransaction, HangingTransaction, ListedTransaction, TransactionFilter,
 };

@@ -38,7 +38,8 @@ pub use admin::{
     PointSummary, PrivilegedUsers, Quorum, QuorumReplica, QuotaEntity, Reassignment, Recovery, RemoteProblem,
     RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage, RestoreState, RetentionHold, ScramChange,
     ScramCredentials, ShareOffset, ShareOffsets, Standing, StoredCredentials, StreamsTasks, TopicRestore,
-    TopicRestoreState, TopicUse, TransactionFilter, UpgradeType, call_separately, first_error,
+    TopicRestoreState, TopicUse, TopicZoneTraffic, TransactionFilter, UpgradeType, ZoneTraffic,
+    call_separately, first_error,
 };
 pub use batches::{
     Acknowledged, BatchFetcher, BatchProducer, Epoch, FetchFailure, FetchPosition, IdempotentProducer,

@@ -4,6 +4,7 @@
 pub mod backup;
 pub mod clients;
 pub mod connect;
+pub mod cost;
 pub mod follower_lag;
 pub mod group_configs;
 pub mod lag;
@@ -22,6 +23,7 @@ pub mod terminal;
 pub mod tiering;
 pub mod topic_restore;
 pub mod unread;
+pub mod zones;
 
 /// `1 partition`, `3 partitions`.
 pub fn counted(count: usize, noun: &str) -> String {

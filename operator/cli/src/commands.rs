@@ -14,6 +14,7 @@ pub mod connectors;
 #[cfg(feature = "console")]
 pub mod console;
 pub mod consume;
+pub mod cost;
 pub mod demo;
 pub mod down;
 #[cfg(feature = "dump-log")]
@@ -128,6 +129,7 @@ pub enum Command {
     Console(console::Console),
     Example(example::Example),
     Status(status::Status),
+    Cost(cost::Cost),
     #[cfg(feature = "perf")]
     Perf(perf::Perf),
     #[cfg(feature = "report")]
@@ -193,6 +195,7 @@ pub async fn run(env: Machine, command: Command, root: fn() -> clap::Command) ->
         Command::Console(command) => console::run(env, command).await,
         Command::Example(command) => example::run(&command),
         Command::Status(command) => status::run(env, command).await,
+        Command::Cost(command) => cost::run(env, command).await,
         #[cfg(feature = "perf")]
         Command::Perf(command) => perf::run(env, command).await,
         #[cfg(feature = "report")]

@@ -110,6 +110,7 @@ mod tests {
         "backups verify",
         "completion",
         "console",
+        "cost",
         "login",
         "logout",
         "demo",

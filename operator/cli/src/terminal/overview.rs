@@ -53,6 +53,7 @@ const GROUPS: &[(&str, &[(&str, &str)])] = &[
             ("quorum", "Describe the metadata quorum, add and remove controllers"),
             ("features", "Describe and change feature levels"),
             ("perf", "Measure throughput and latency"),
+            ("cost", "Estimate the monthly bill, and what would lower it"),
             ("report", "Write an archive for a bug report"),
         ],
     ),

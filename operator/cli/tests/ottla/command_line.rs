@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 86] = [
+const COMMANDS: [&str; 87] = [
     "",
     "topics",
     "topics create",
@@ -19,6 +19,7 @@ const COMMANDS: [&str; 86] = [
     "produce",
     "consume",
     "perf",
+    "cost",
     "schemas",
     "schemas list",
     "schemas versions",

@@ -2,6 +2,7 @@
 
 mod command_line;
 mod consume;
+mod cost;
 mod deletions;
 mod export;
 mod first_run;
