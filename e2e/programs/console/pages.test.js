@@ -144,6 +144,38 @@ test("a topic's clients are listed as text, and named before its deletion", asyn
   assert.equal(await page.locator("main img, dialog img").count(), 0);
 });
 
+test("the traffic between zones is shown only if brokers have racks, and never as zero if it is unknown", async (t) => {
+  const page = await visit(t, `${url}/#/shop/brokers`);
+  await shows(page, "Partition placement");
+  const card = page.locator("section", { hasText: "Traffic between zones" });
+  assert.equal(await card.count(), 0);
+
+  const { body } = await call(url, "brokers", { cluster: "shop" });
+  body.brokers[0].rack = "a";
+  await page.route("**/api/brokers?*", (route) => route.fulfill({ json: body }));
+  await shows(page, "Not counted: traffic of brokers 0, 1, 2: no rack is set");
+  assert.equal(await card.locator("table").count(), 0);
+
+  const total = { name: null, produce: 1024, consume: 2048, replication: 3072, unknownZone: 0, throughBucket: 4096 };
+  const zones = { topics: [{ ...total, name: "orders" }], total, fallbacks: { bucket: 512 }, unknown: [] };
+  await page.route("**/api/zones?*", (route) => route.fulfill({ json: zones }));
+  await shows(page, "The bucket was slow or has failed.");
+  const cells = await card.locator("tbody tr").first().locator("td").allInnerTexts();
+  assert.deepEqual(cells, ["orders", "1.0 KiB", "2.0 KiB", "3.0 KiB", "0 B", "4.0 KiB"]);
+  if (process.env.OTTLA_FULL) await inspect(page, "zones");
+});
+
+test("a client that overflows the bucket transport is marked", async (t) => {
+  const { body } = await call(url, "clients", { cluster: "shop" });
+  assert.equal(body.clients.rows[0].overflowBytes, 0);
+  body.clients.rows[0].overflowBytes = 2048;
+
+  const page = await visit(t, url);
+  await page.route("**/api/clients?*", (route) => route.fulfill({ json: body }));
+  await page.goto(`${url}/#/shop/clients`);
+  await shows(page, "Overflow: 2.0 KiB");
+});
+
 test("what a resource owns, and internal topics, are not changed", async () => {
   const setting = { key: "retention.ms", value: "1" };
   for (const [name, cluster, topic, body, message] of [

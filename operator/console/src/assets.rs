@@ -55,6 +55,7 @@ const FILES: &[(&str, &str)] = files![
     "pages/topic-actions.js",
     "pages/topic.js",
     "pages/topics.js",
+    "pages/zones.js",
     "records.css",
     "schemas.css",
     "style.css",

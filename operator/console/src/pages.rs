@@ -20,6 +20,7 @@ mod reset;
 mod subjects;
 mod topic_changes;
 mod topics;
+mod zones;
 
 use process::http::Response;
 
@@ -42,6 +43,7 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
         (true, "reset-preview") => reset::preview(call).await,
         (false, "clients") => clients::list(call).await,
         (false, "brokers") => brokers::get(call).await,
+        (false, "zones") => zones::get(call).await,
         (false, "changes") => changes::get(call).await,
         (false, "backup") => backups::status(call).await,
         (false, "recovery-points") => backups::points(call).await,

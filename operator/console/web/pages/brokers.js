@@ -6,6 +6,7 @@ import { searchBox, toggle } from "../lib/forms.js";
 import { pager, table } from "../lib/tables.js";
 import { badge, empty, heading, muted } from "../lib/widgets.js";
 import { brokerPage } from "./broker.js";
+import { zonesCard } from "./zones.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Figure } from "../lib/format.js" */
@@ -101,6 +102,7 @@ export function brokersPage(view) {
   if (view.path[1]) return brokerPage(view, view.path[1]);
   /** @type {() => Promise<Brokers>} */
   const load = () => view.call("brokers", view.query);
+  const zones = h("div", { class: "stack" });
   const placement = h("div", { class: "stack" });
   const filters = [searchBox(view, "Filter topics"), toggle(view, "unhealthy", "Only unhealthy"), toggle(view, "internal", "Show internal topics")];
   /** @type {(data: Brokers) => Content} */
@@ -108,7 +110,8 @@ export function brokersPage(view) {
     if (!placement.hasChildNodes()) {
       placement.append(h("h2", {}, "Partition placement"), h("div", { class: "row" }, filters), view.live(load, (data) => grid(view, data), 5000));
     }
+    if (!zones.hasChildNodes() && data.brokers.some(({ rack }) => rack)) zones.append(zonesCard(view));
     return table(columns(view), data.brokers);
   };
-  return [heading("Brokers"), view.live(() => view.call("brokers", { grid: "none" }), render), placement];
+  return [heading("Brokers"), view.live(() => view.call("brokers", { grid: "none" }), render), zones, placement];
 }
