@@ -213,6 +213,18 @@ groups:
       summary: Brokers cannot use their bucket.
       description: 'The bucket of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} reports {{ $labels.reason }}.'
       runbook_url: docs/runbooks/alerts.md#kafkaremotestorageproblem
+  - alert: KafkaBucketTransportFallback
+    # The causes small and overflow are normal, and so is a late pack now and then.
+    expr: |-
+      sum by (namespace, kafka_cluster, cause) (rate(ottla_transport_fallback_bytes_total{ottla_component="broker", cause=~"bucket|peer|memory"}[5m]))
+      > on (namespace, kafka_cluster) group_left ()
+      0.05 * sum by (namespace, kafka_cluster) (rate(ottla_transport_bytes_total{ottla_component="broker"}[5m]))
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: Replication crosses zones directly instead of through the bucket.
+      description: '{{ $labels.namespace }}/{{ $labels.kafka_cluster }} replicates {{ $value | humanize }}B/s directly, with the cause {{ $labels.cause }}.'
+      runbook_url: docs/runbooks/alerts.md#kafkabuckettransportfallback
   - alert: KafkaBackupOverdue
     # It also fires without an age, because then no recovery point was ever begun.
     expr: |-

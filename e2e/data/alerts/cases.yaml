@@ -331,6 +331,31 @@ KafkaRemoteStorageProblem:
   series:
     'ottla_remote_problems{$broker0, reason="BucketUnreachable"}': 0 1 1 1 0 0 0
 
+KafkaBucketTransportFallback:
+- name: the bucket stays down
+  at: 20m
+  fires: '$cluster, cause="bucket"'
+  series:
+    'ottla_transport_fallback_bytes_total{$broker0, cause="bucket"}': 0+60000000x20
+    'ottla_transport_fallback_bytes_total{$broker0, cause="peer"}': '0x20'
+    'ottla_transport_bytes_total{$broker0, topic="orders"}': 5000x20
+- name: an outage of five minutes
+  at: 25m
+  series:
+    'ottla_transport_fallback_bytes_total{$broker0, cause="bucket"}': 0+60000000x5 300000000x19
+    'ottla_transport_bytes_total{$broker0, topic="orders"}': 0+0x5 0+120000000x19
+- name: one pack in a hundred is late
+  at: 25m
+  series:
+    'ottla_transport_fallback_bytes_total{$broker0, cause="peer"}': 0+600000x25
+    'ottla_transport_bytes_total{$broker0, topic="orders"}': 0+120000000x25
+- name: little traffic, and a producer that overflows
+  at: 25m
+  series:
+    'ottla_transport_fallback_bytes_total{$broker0, cause="small"}': 0+600000x25
+    'ottla_transport_fallback_bytes_total{$broker1, cause="overflow"}': 0+60000000x25
+    'ottla_transport_bytes_total{$broker0, topic="orders"}': '0x25'
+
 KafkaBackupOverdue:
 - name: no point is completed
   at: 22m

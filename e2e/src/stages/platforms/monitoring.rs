@@ -234,9 +234,9 @@ fn missing_inputs(lab: &Lab, prometheus: &Prometheus) -> Result<Vec<String>> {
     // Its series exists only after a failure, which another scenario causes.
     cases.remove(failed_volume::ALERT);
 
-    // Theirs need a bucket, so the stages `tiered-kubernetes` and `backup` check them.
+    // Theirs need a bucket, so the stages `tiered-kubernetes` and `backup`, and the test of `ottla cost`, check them.
     cases.retain(|alert, _| {
-        !["KafkaRemote", "KafkaBackup", "KafkaRestore"].iter().any(|it| alert.starts_with(it))
+        !["KafkaRemote", "KafkaBucket", "KafkaBackup", "KafkaRestore"].iter().any(|it| alert.starts_with(it))
     });
 
     let firing = cases.values().flatten().filter(|case| case.fires.is_some());

@@ -49,8 +49,10 @@ pub fn without_data(prometheus: &Prometheus, dashboards: &[Value]) -> Result<Vec
             }
         }
 
-        // The stages `tiered-kubernetes` and `backup` check the metrics that need a bucket.
-        let needs_bucket = |title: &str| title.starts_with("Tiered storage:") || title.starts_with("Backup:");
+        // The stages `tiered-kubernetes` and `backup` check the metrics that need a bucket, and the test of
+        // `ottla cost` checks those of zones.
+        let needs_bucket =
+            |title: &str| ["Tiered storage:", "Backup:", "Zones:"].iter().any(|it| title.starts_with(it));
         for panel in items(&dashboard["panels"]).iter().filter(|it| !needs_bucket(text(it, "/title"))) {
             ensure!(!items(&panel["targets"]).is_empty(), "{title}: {} has no query", panel["title"]);
             for target in items(&panel["targets"]) {
