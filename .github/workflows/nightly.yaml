@@ -30,6 +30,7 @@ jobs:
         - clients compat-kafka-python compat-librdkafka compat-franz-go compat-kafka-tools migration mixed-coordinators
         - compat-kafka-tests
         - audit topic-policies security kerberos kerberos-migration active-directory service-accounts
+        - zones-kubernetes compat-transport
         - aws-iam keycloak service-accounts-lint secure kerberos-kubernetes service-accounts-kubernetes
         - failover slow-disks wan cluster full-disks memory-limits
         - mirror mirror-drill own-logs mirror-peers mirror-kubernetes tiered tiered-kubernetes

@@ -37,6 +37,7 @@ mod tiered;
 mod transactions;
 mod validation;
 mod workers;
+mod zones;
 
 use std::time::Instant;
 

@@ -23,6 +23,7 @@ public class BenchmarkClients {
     private static TransactionLoad transactions;
     private static Group group;
     private static SteadyLoad steady;
+    private static SteadyReader reader;
 
     public static void main(String[] arguments) throws Exception {
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -61,6 +62,11 @@ public class BenchmarkClients {
             case "stop-load":
                 steady.stop();
                 return null;
+            case "start-reading":
+                reader = new SteadyReader(bootstrap, awaitPartitions(request));
+                return null;
+            case "count-read":
+                return reader.recordCount();
             case "unthrottle-assignments":
                 ConfigResource resource = new ConfigResource(ConfigResource.Type.GROUP, request.path("group").asText());
                 AlterConfigOp change = new AlterConfigOp(new ConfigEntry("consumer.assignment.interval.ms", "0"), AlterConfigOp.OpType.SET);

@@ -1,3 +1,4 @@
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -11,12 +12,20 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /** Producers that write until they are stopped, while the benchmark takes samples. */
 final class SteadyLoad {
-  /** All producers together send {@code perSecond} records by the clock; 0 means back to back. */
+  /**
+   * All producers together send {@code perSecond} records by the clock; 0 means back to back. With
+   * 0 {@code keys}, the records have none.
+   */
   record Plan(
-      String topic, int producers, int recordBytes, int perSecond, Map<String, String> settings) {}
+      String topic,
+      int producers,
+      int recordBytes,
+      int perSecond,
+      int keys,
+      Map<String, String> settings) {}
 
   /** The records acknowledged since the last sample. Latency counts from when one was due. */
-  record Sample(long records, double seconds, double p50Ms, double p99Ms) {}
+  record Sample(long records, double seconds, double p50Ms, double p99Ms, double maxMs) {}
 
   /** A paced producer that woke up for each record would take much of a core. */
   private static final long SLEEP_NANOS_MIN = 1_000_000;
@@ -64,7 +73,11 @@ final class SteadyLoad {
     double seconds = (now - lastSampleNanos) / 1e9;
     lastSampleNanos = now;
     return new Sample(
-        records, seconds, latencyMs(counts, records / 2), latencyMs(counts, records * 99 / 100));
+        records,
+        seconds,
+        latencyMs(counts, records / 2),
+        latencyMs(counts, records * 99 / 100),
+        latencyMs(counts, Math.max(records - 1, 0)));
   }
 
   /** Waits until all records are acknowledged. */
@@ -85,8 +98,10 @@ final class SteadyLoad {
       for (long index = 0; !isStopping; index++) {
         long due = waitUntilDue(start, index);
         byte[] value = events[(int) (index % events.length)];
+        byte[] key =
+            plan.keys() == 0 ? null : ByteBuffer.allocate(8).putLong(index % plan.keys()).array();
         producer.send(
-            new ProducerRecord<>(plan.topic(), value), (place, error) -> count(due, error));
+            new ProducerRecord<>(plan.topic(), key, value), (place, error) -> count(due, error));
       }
     }
   }

@@ -11,7 +11,7 @@ use super::report::Metric;
 use super::{
     Reading, Scale, cluster, connections, distant_link, events, first_start, isolation, logs, mirror,
     nearest_replica, offsets, partitions, rebalances, registry, security, share_groups, sustained, switches,
-    tiered, transactions, validation, warm_broker, workers,
+    tiered, transactions, validation, warm_broker, workers, zones,
 };
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::clients::batch;
@@ -241,6 +241,12 @@ pub const CASES: &[Case] = &[
         name: "distant-link",
         about: "A mirror link with default settings copies one partition of 500 MB, in 128 KiB batches, over 200 Mbit/s with a round trip of 100 ms and an MTU of 1500. Rates count from the first copied record, for at most 30 seconds, as shares of a plain TCP stream over the same line.",
         run: distant_link::run,
+    },
+    Case {
+        number: "28c",
+        name: "zones",
+        about: "Three brokers in three zones, whose IP packets are counted, and MinIO with 100 ms for a write and 50 ms for a read. A Java producer with `batch.size=262144` and `linger.ms=100` writes 5 MB/s of keyed records to 12 partitions, and a consumer in each zone reads them. Latencies include the linger.",
+        run: zones::run,
     },
     Case {
         number: "29",

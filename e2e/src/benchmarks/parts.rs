@@ -68,6 +68,7 @@ const PARTS: [(&str, &[&str]); 10] = [
             "mirror",
             "switches",
             "distant-link",
+            "zones",
             "registry",
         ],
     ),

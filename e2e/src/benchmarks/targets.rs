@@ -2,7 +2,7 @@
 
 use super::{
     connections, distant_link, events, isolation, logs, mirror, nearest_replica, rebalances, registry,
-    replication, share_groups, sustained, switches, tiered, transactions,
+    replication, share_groups, sustained, switches, tiered, transactions, zones,
 };
 
 /// The bound for one of Ottla's figures.
@@ -87,6 +87,16 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("distant-link", distant_link::SHARE[2], AtLeast(70.0)),
     ("distant-link", distant_link::SHARE[3], AtLeast(70.0)),
     ("distant-link", distant_link::KAFKA_SHARE[0], AtLeast(70.0)),
+    ("zones", zones::BYTES[2], Is(0.72)),
+    ("zones", zones::BYTES[3], Is(0.05)),
+    ("zones", zones::LATENCY[0], Is(300.0)),
+    ("zones", zones::LATENCY[1], Is(600.0)),
+    ("zones", zones::CPU, Is(1.4)),
+    ("zones", zones::WRITES[0], Is(5.0)),
+    ("zones", zones::WRITES[1], Is(0.0)),
+    ("zones", zones::OUTAGE, Is(1500.0)),
+    ("zones", zones::UNTUNED[0], AtLeast(9.5)),
+    ("zones", zones::UNTUNED[1], AtLeast(9.5)),
     ("rebalances", rebalances::LARGE_GROUP_AT_DEFAULTS[0], TimesKafka(1.0)),
     ("idle-partitions", isolation::LATENCY_RATIO, Is(1.5)),
     ("idle-partitions", isolation::CPU_RATIO, Is(1.5)),

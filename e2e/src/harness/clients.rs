@@ -4,6 +4,7 @@ pub mod applications;
 pub mod batch;
 pub mod drivers;
 pub mod http;
+pub mod in_zones;
 pub mod java_driver;
 pub mod pipeline;
 pub mod probe;

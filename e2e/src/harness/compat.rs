@@ -162,6 +162,23 @@ pub fn check_suite(context: &Context, name: &str) -> Result<Tally> {
     Ok(checks.tally())
 }
 
+/// Runs a suite on three zones whose brokers pack even the smallest batch. It must keep its usual score.
+pub fn check_on_bucket_transport(context: &Context, name: &str) -> Result<Tally> {
+    let suite = find(name)?;
+    let list: List = read_yaml(&context.root().join("e2e/compat").join(name).join("suite.yaml"))?;
+    let bucket = context.scratch("bucket")?;
+    let brokers = Brokers::start_with_transport(context, suite, &bucket)?;
+    let log = context.scratch(name)?.join("log");
+    let cases = (suite.run)(context, &brokers.target(&Options::default(), log), &list)?;
+
+    let mut checks = Checks::new();
+    checks.check("followers have got records through the bucket", brokers.ensure_packs_were_used());
+    checks.check("the brokers are healthy afterwards", brokers.stop());
+    let score = check_cases(name, &list, cases, &mut checks);
+    checks.check(format_args!("{name} keeps its score"), scores::compare(context, &score));
+    Ok(checks.tally())
+}
+
 /// Runs the named suites, or all. With `write_scores`, rewrites their sections of `SCORES.md`.
 pub fn run(context: &Context, names: &[String], selection: &Selection, write_scores: bool) -> Result<bool> {
     ensure!(

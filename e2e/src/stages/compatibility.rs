@@ -9,6 +9,7 @@ pub(super) mod compat_kafka_python;
 pub(super) mod compat_kafka_tests;
 pub(super) mod compat_kafka_tools;
 pub(super) mod compat_librdkafka;
+pub(super) mod compat_transport;
 pub(super) mod migration;
 pub(super) mod mixed_coordinators;
 pub(super) mod scripts;

@@ -15,3 +15,4 @@ pub(super) mod rolling_restart;
 pub(super) mod topics;
 pub(super) mod upgrades;
 pub(super) mod users;
+pub(super) mod zones_kubernetes;

@@ -56,6 +56,11 @@ impl Wan {
         self.forwarding.set_line(line);
     }
 
+    /// The bytes of all IP packets between sites so far.
+    pub fn sent_bytes(&self) -> u64 {
+        self.forwarding.sent_bytes()
+    }
+
     /// How many packets were lost so far.
     pub fn lost_count(&self) -> u64 {
         self.forwarding.lost_count()

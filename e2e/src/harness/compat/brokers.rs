@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail, ensure};
 use serde::Deserialize;
 
 use super::Suite;
 use crate::harness::broker::{Broker, Volume};
+use crate::harness::clients::http;
 use crate::harness::cluster::host::Network;
 use crate::harness::cluster::nodes::{Cluster, Plan, Voters};
 use crate::harness::cluster::{self, DISK_BYTES};
@@ -20,6 +21,7 @@ use crate::harness::ottla::Ottla;
 use crate::harness::process::{self, Process};
 
 const LIMIT: Duration = Duration::from_secs(120);
+const METRICS_PORT: u16 = 9404;
 /// The user of the SASL listener, as kafka-python's fixtures name it.
 const USER: &str = "alice";
 const PASSWORD: &str = "alice-secret";
@@ -73,6 +75,30 @@ impl Brokers {
             Nodes::One { broker: Box::new(broker), _ports: Vec::new() }
         };
         Ok(Brokers { nodes, placeholders: Vec::new() })
+    }
+
+    /// Starts three brokers in three zones. All topics replicate through the directory `bucket`.
+    pub fn start_with_transport(context: &Context, suite: &Suite, bucket: &Path) -> Result<Brokers> {
+        let settings = format!(
+            "broker.rack=zone-{{id}}\nottla.remote.url=file://{}\nottla.transport.enable=true\nottla.transport=bucket\n\
+             ottla.transport.pack.min.bytes=1\nottla.transport.window.ms=20\nottla.http.listener=10.0.0.{{id}}:{METRICS_PORT}\n",
+            bucket.display()
+        );
+        Ok(Brokers { nodes: start_three(context, suite, &settings, DISK_BYTES)?, placeholders: Vec::new() })
+    }
+
+    pub fn ensure_packs_were_used(&self) -> Result<()> {
+        let Nodes::Three(cluster) = &self.nodes else { bail!("one broker has no followers") };
+        let address = (cluster.members[0].host.address(), METRICS_PORT).into();
+        let metrics = cluster.network.inside(|| http::get(address, "/metrics"))?;
+
+        let reads = metrics
+            .lines()
+            .find_map(|line| line.strip_prefix("ottla_transport_requests_total{kind=\"read\"} "));
+        let read_count: u64 = reads.context("the broker has no bucket transport")?.parse()?;
+        println!("  the first broker has read {read_count} packs");
+        ensure!(read_count > 0, "the first broker has read no pack");
+        Ok(())
     }
 
     /// Starts brokers that also have a SASL and a TLS listener. `settings` are more lines of `server.properties`.

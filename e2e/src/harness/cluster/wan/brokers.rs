@@ -25,7 +25,8 @@ struct Node<'a> {
 }
 
 impl<'a> Brokers<'a> {
-    /// Starts the nodes, with these lines added to their properties, and waits until all are registered.
+    /// Starts the nodes, with these lines added to their properties, and waits until all are registered. `{id}` in them
+    /// stands for the node's id.
     pub fn start(
         context: &Context,
         kind: Kind,
@@ -36,7 +37,8 @@ impl<'a> Brokers<'a> {
         let mut nodes = Vec::new();
         for (index, site) in sites.iter().enumerate() {
             let volume = Volume::new(context, &[])?;
-            std::fs::write(volume.properties(), properties(sites, index, &volume) + settings)?;
+            let settings = settings.replace("{id}", &index.to_string());
+            std::fs::write(volume.properties(), properties(sites, index, &volume) + &settings)?;
             let format = Ottla::new(context)?.args(["storage", "format", "-t", cluster_id, "-c"]);
             format.arg(volume.properties()).run()?;
             nodes.push(Node { site, process: spawn(context, kind, site, &volume)?, volume });
@@ -59,6 +61,10 @@ impl<'a> Brokers<'a> {
     pub fn probe(&self) -> Result<Probe> {
         let site = self.nodes[0].site;
         site.network.inside(|| Probe::connect((site.address, PORT).into(), LIMIT))
+    }
+
+    pub fn process_ids(&self) -> Vec<u32> {
+        self.nodes.iter().map(|node| node.process.id()).collect()
     }
 
     /// Kills a node with SIGKILL, and starts it again.

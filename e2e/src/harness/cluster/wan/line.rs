@@ -35,12 +35,18 @@ pub(super) struct Forwarding {
     devices: Vec<(Ipv4Addr, File)>,
     line: Mutex<Line>,
     lost_count: AtomicU64,
+    sent_bytes: AtomicU64,
 }
 
 impl Forwarding {
     /// Forwards until the devices are deleted.
     pub(super) fn start(devices: Vec<(Ipv4Addr, File)>, line: Line) -> Arc<Self> {
-        let forwarding = Arc::new(Self { devices, line: Mutex::new(line), lost_count: AtomicU64::new(0) });
+        let forwarding = Arc::new(Self {
+            devices,
+            line: Mutex::new(line),
+            lost_count: AtomicU64::new(0),
+            sent_bytes: AtomicU64::new(0),
+        });
         for index in 0..forwarding.devices.len() {
             let (sender, receiver) = mpsc::channel();
             let accepting = Arc::clone(&forwarding);
@@ -59,6 +65,10 @@ impl Forwarding {
         self.lost_count.load(Ordering::Relaxed)
     }
 
+    pub(super) fn sent_bytes(&self) -> u64 {
+        self.sent_bytes.load(Ordering::Relaxed)
+    }
+
     /// Decides whether and when each packet of a device arrives.
     fn accept(&self, mut device: &File, under_way: &Sender<Packet>) {
         let random = RandomState::new();
@@ -70,6 +80,7 @@ impl Forwarding {
                 Err(error) if error.kind() == ErrorKind::Interrupted => continue,
                 Err(_) => return,
             };
+            self.sent_bytes.fetch_add(size_bytes as u64, Ordering::Relaxed);
             let line = *self.line.lock().expect("no panic");
             let now = Instant::now();
 
