@@ -38,9 +38,9 @@ mod voters;
 pub use decommission::{MayRemove, NodeState, Unregistered, may_remove, node_state, unregister};
 pub use defaults::default_partition_count;
 pub use lag::lagging_partition;
-pub use leaders::elect_preferred_leaders;
+pub use leaders::{elect_preferred_leaders, leader_zones};
 pub use log_dirs::{RELOCATION_RATE, assign_log_dirs, throttle_relocations};
-pub use probe::knows_json_default;
+pub use probe::knows_default;
 pub use readiness::Readiness;
 pub use reassignment::{
     Layout, Partition, THROTTLE_RATES, cordon, finish_reassignments, layout, remove_throttles,

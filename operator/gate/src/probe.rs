@@ -4,12 +4,12 @@ use client::{AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource};
 use env::Env;
 use model::ErrorCode;
 
-/// Whether the cluster knows a cluster-wide default whose value is JSON. Any value is valid for an unknown key, so this
-/// validates a malformed one, and changes nothing.
+/// Whether the cluster knows a cluster-wide default for which `{` is malformed. Any value is valid for an unknown key, so this
+/// validates that one, and changes nothing.
 ///
 /// # Errors
 /// The request fails for another reason.
-pub async fn knows_json_default<E: Env>(client: &Client<E>, key: &str) -> Result<bool, ClientError> {
+pub async fn knows_default<E: Env>(client: &Client<E>, key: &str) -> Result<bool, ClientError> {
     let malformed = AlterConfig { name: key.to_owned(), op: AlterConfigOp::Set, value: Some("{".to_owned()) };
     let changes = [(ConfigResource::broker(None), vec![malformed])].into();
 

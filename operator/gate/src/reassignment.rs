@@ -32,6 +32,8 @@ pub struct Layout {
     pub registered: BTreeMap<NodeId, Option<String>>,
     /// All partitions.
     pub partitions: BTreeMap<TopicPartition, Partition>,
+    /// See [`crate::leader_zones`].
+    pub leader_zones: BTreeMap<String, BTreeSet<NodeId>>,
     /// For each broker with several log directories: the path of each, with the replicas that are in it or moving to it.
     pub log_dirs: BTreeMap<NodeId, BTreeMap<String, BTreeSet<TopicPartition>>>,
     /// The bytes left to copy for each replica that is moving to another log directory of its broker.
@@ -142,7 +144,10 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
             layout.partitions.insert(topic_partition, entry);
         }
     }
-    Ok(Layout { sizes, ..layout })
+
+    let topics = layout.partitions.keys().map(|partition| partition.topic.as_str());
+    let leader_zones = crate::leader_zones(client, &layout.registered, topics).await?;
+    Ok(Layout { leader_zones, sizes, ..layout })
 }
 
 /// The replication factor of a topic, given the replicas of its partitions. `None` if the partitions differ, or while a

@@ -48,7 +48,7 @@ pub(crate) async fn reconcile(
     }
 
     let place = &cluster.resources.place;
-    if !gate::knows_json_default(&client, CONFIG_KEY).await? {
+    if !gate::knows_default(&client, CONFIG_KEY).await? {
         let message = "ottla-broker is too old to enforce topic policies: upgrade it, or remove this field";
         return Err(place.error_at(FIELD, message).into());
     }

@@ -387,7 +387,11 @@ async fn resize_targets(
         let replication_factor = resizes.get(&partition.topic).copied().unwrap_or(replicas.len());
         (partition, PlacedPartition { replicas, replication_factor, bytes })
     });
-    let options = balance::Options { strategy: api::RebalanceStrategy::Load, ..Default::default() };
+    let options = balance::Options {
+        strategy: api::RebalanceStrategy::Load,
+        leader_zones: layout.leader_zones,
+        ..Default::default()
+    };
     let Moves { targets, .. } =
         balance::resize(&placed.collect(), &layout.brokers, &options).map_err(|too_few| {
             UpError::Timeout(format!(

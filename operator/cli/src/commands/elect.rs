@@ -8,9 +8,11 @@ use client::{Client, ElectionType, Partition};
 use env::Env;
 use env::machine::Machine;
 use model::{ErrorCode, NodeId, TopicPartition};
+use plan::cluster::balance::Options;
 use serde_json::json;
 
 use crate::operations::partitions::named_partitions;
+use crate::operations::reassignment::leader_zones;
 use crate::session::connect::Connect;
 use crate::terminal::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::terminal::output::{self, OutputArgs, Row, View};
@@ -19,8 +21,8 @@ use crate::terminal::output::{self, OutputArgs, Row, View};
 const PROPAGATION_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Elect the preferred leader (the first replica) of partitions, for example after a broker restart. Exits 3 if an
-/// election fails.
+/// Elect the preferred leader (the first replica, or the first in the topic's ottla.leader.zone) of partitions, for
+/// example after a broker restart. Exits 3 if an election fails.
 ///
 /// With --unclean, a partition without a leader gets one that may be missing acknowledged records, which are then lost
 /// permanently. Without --accept-data-loss, --unclean only lists those partitions.
@@ -121,12 +123,19 @@ async fn wait_for_leaders(
     elected: &BTreeSet<TopicPartition>,
     election: ElectionType,
 ) -> Result<BTreeMap<TopicPartition, Partition>, CommandError> {
+    // This also gives the client the brokers' racks.
+    client.refresh().await?;
+    let ranking =
+        Options { leader_zones: leader_zones::read(client, elected.iter()).await, ..Options::default() };
+
     let deadline = client.env().now() + PROPAGATION_TIMEOUT;
     loop {
         let partitions = all_partitions(client).await?;
         let is_known = |tp: &TopicPartition| {
             partitions.get(tp).is_none_or(|partition| match election {
-                ElectionType::Preferred => partition.replicas.first() == Some(&partition.leader),
+                ElectionType::Preferred => {
+                    ranking.leader_first(tp, &partition.replicas).first() == Some(&partition.leader)
+                }
                 ElectionType::Unclean => partition.leader != NodeId::NONE,
             })
         };

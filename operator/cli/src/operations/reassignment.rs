@@ -2,5 +2,6 @@
 
 pub mod file;
 pub mod format;
+pub mod leader_zones;
 pub mod log_dirs;
 pub mod progress;

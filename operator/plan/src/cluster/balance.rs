@@ -1,6 +1,7 @@
 //! Plans replica placement so that brokers have their shares of the load, copying as little as possible.
 //!
-//! Every partition gets its replication factor, on distinct remaining brokers, in as many racks as possible. The other
+//! Every partition gets its replication factor, on distinct remaining brokers, in as many racks as possible, and
+//! its leader in the zone that its topic may have. The other
 //! rules follow in the order of [`Cause`], and none undoes an earlier one. So a plan that is made without traffic, as after
 //! a restart of the operator, leaves the moves for traffic in place.
 //!
@@ -42,6 +43,8 @@ const ROUND_COUNT_MAX: usize = 4;
 pub type Partitions = BTreeMap<TopicPartition, PlacedPartition>;
 /// Brokers with their racks.
 pub type Brokers = BTreeMap<NodeId, Option<String>>;
+/// For each topic with `ottla.leader.zone`, the brokers in that zone. The first replica among them is the preferred leader.
+pub type LeaderZones = BTreeMap<String, BTreeSet<NodeId>>;
 /// The volume of each log directory, by broker and path.
 pub type Volumes = BTreeMap<NodeId, BTreeMap<String, VolumeSpace>>;
 
@@ -60,6 +63,8 @@ pub struct Options {
     pub traffic_bytes_max: u64,
     /// The partitions that have moved recently. They do not move for traffic, nor are they copied to correct a drift.
     pub pinned: BTreeSet<TopicPartition>,
+    /// Where leaders must be.
+    pub leader_zones: LeaderZones,
 }
 
 impl Options {
@@ -70,17 +75,28 @@ impl Options {
                 space.other_bytes += placed.bytes;
             }
         }
+
+        let replicas = self.leader_first(partition, &placed.replicas);
         if let Some(traffic) = &mut self.traffic {
-            traffic.recent.charge_to_brokers(partition, &placed.replicas);
-            traffic.usual.charge_to_brokers(partition, &placed.replicas);
+            traffic.recent.charge_to_brokers(partition, &replicas);
+            traffic.usual.charge_to_brokers(partition, &replicas);
         }
+    }
+
+    /// A partition's replicas in the order in which the controller elects them.
+    pub fn leader_first(&self, partition: &TopicPartition, replicas: &[NodeId]) -> Vec<NodeId> {
+        let mut ranked = replicas.to_vec();
+        if let Some(zone) = self.leader_zones.get(&partition.topic) {
+            ranked.sort_by_key(|id| !zone.contains(id));
+        }
+        ranked
     }
 }
 
 /// A partition's current assignment, desired replication factor and size.
 #[derive(Clone, Debug)]
 pub struct PlacedPartition {
-    /// The replicas, the preferred leader first.
+    /// The replicas. The first is the preferred leader, unless another is in the [leader zone](Options::leader_zones).
     pub replicas: Vec<NodeId>,
     /// The desired replication factor.
     pub replication_factor: usize,
@@ -137,6 +153,7 @@ pub fn balance(
 
     for _ in 0..ROUND_COUNT_MAX {
         draft.journal.clear();
+        draft.enter_leader_zones();
         draft.spread_over_racks();
         draft.relieve_volumes();
         draft.spread_topics();

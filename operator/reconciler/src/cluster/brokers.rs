@@ -107,21 +107,23 @@ pub(super) async fn configs<E: Env>(client: &Client<E>, node_id: i32) -> Result<
     Ok(configs)
 }
 
-/// Adds the key of the topic policies, which a broker describes only once it is set. As then, it has no type if the
-/// cluster does not know it.
-pub(super) async fn probe_policies<E: Env>(client: &Client<E>, cluster: &Key, configs: &mut BrokerConfigs) {
-    if configs.known_keys.contains_key(policies::CONFIG_KEY) {
+/// Adds a key that a broker describes only once it is set. As then, it has no type if the cluster does not know it.
+pub(super) async fn probe_key<E: Env>(
+    client: &Client<E>,
+    cluster: &Key,
+    key: &str,
+    configs: &mut BrokerConfigs,
+) {
+    if configs.known_keys.contains_key(key) {
         return;
     }
 
-    match gate::knows_json_default(client, policies::CONFIG_KEY).await {
+    match gate::knows_default(client, key).await {
         Ok(is_known) => {
-            configs
-                .known_keys
-                .insert(policies::CONFIG_KEY.to_owned(), is_known.then_some(ConfigType::String));
+            configs.known_keys.insert(key.to_owned(), is_known.then_some(ConfigType::String));
         }
         Err(error) => {
-            tracing::info!(cluster = cluster.name, %error, "failed to find out whether the brokers support topic policies; retrying");
+            tracing::info!(cluster = cluster.name, key, %error, "failed to find out whether the brokers support a config; retrying");
         }
     }
 }

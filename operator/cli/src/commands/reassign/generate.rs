@@ -18,6 +18,7 @@ use serde_json::json;
 use super::{Plan, PlanOptions, current, unknown_topics};
 use crate::operations::reassignment::file::{self, UNCHANGED};
 use crate::operations::reassignment::format::{Assignment, Target};
+use crate::operations::reassignment::leader_zones;
 use crate::terminal::failure::{CommandError, CommandResult, note};
 use crate::terminal::output::{self, Row, View, counted, join};
 use crate::terminal::precheck;
@@ -68,6 +69,7 @@ pub(super) async fn generate(
     let mut options =
         Options { strategy: RebalanceStrategy::Load, traffic, traffic_bytes_max, ..Options::default() };
     let current = current(client).await?;
+    options.leader_zones = leader_zones::read(client, current.keys()).await;
     let metadata = client.metadata();
     let mut sizes = BTreeMap::new();
     for (id, dirs) in client.describe_log_dirs(&Vec::from_iter(metadata.brokers.keys().copied())).await {

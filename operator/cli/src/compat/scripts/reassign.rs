@@ -237,8 +237,12 @@ async fn generate(client: &Client<Machine>, options: &Options, path: &Path) -> R
         )
     });
 
-    let by_topic =
-        plan::cluster::balance::Options { strategy: api::RebalanceStrategy::Load, ..Default::default() };
+    let leader_zones = crate::operations::reassignment::leader_zones::read(client, current.keys()).await;
+    let by_topic = plan::cluster::balance::Options {
+        strategy: api::RebalanceStrategy::Load,
+        leader_zones,
+        ..Default::default()
+    };
     let moves = balance(&placed.collect(), &brokers, &by_topic).map_err(
         |TooFewBrokers { partition, replication_factor, brokers }| {
             Error::failed(format!(

@@ -1,7 +1,7 @@
 //! Decides when a cluster gets a new plan, and keeps a plan unchanged from its first move to its last.
 //!
 //! Until it begins, a plan is only a proposal, and is made anew at every call. From then on, each call returns what is left of
-//! it. It ends early if the policy or a replication factor changes, or if a receiver's volume fills up unexpectedly. What it
+//! it. It ends early if the policy, a leader zone or a replication factor changes, or if a receiver's volume fills up unexpectedly. What it
 //! has moved is then *pinned* for a cooldown. A mere drift is corrected only while the cluster is otherwise at rest.
 //!
 //! Only the history survives the operator. A new process has no traffic for a window, and so moves nothing for it.
@@ -17,8 +17,8 @@ use super::history::History;
 use super::traffic::WINDOW;
 use super::volumes::FULL_PERCENT;
 use super::{
-    Brokers, Cause, ExistingReplicas, LogDirs, Meter, Moves, Options, Partitions, Threshold, TooFewBrokers,
-    Volumes, balance, loads, resize, warnings,
+    Brokers, Cause, ExistingReplicas, LeaderZones, LogDirs, Meter, Moves, Options, Partitions, Threshold,
+    TooFewBrokers, Volumes, balance, loads, resize, warnings,
 };
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(60);
@@ -34,6 +34,8 @@ pub struct Observed {
     pub brokers: Brokers,
     /// All partitions; one that is being reassigned has its target replicas.
     pub partitions: Partitions,
+    /// Where leaders must be.
+    pub leader_zones: LeaderZones,
     /// The replicas in each log directory.
     pub log_dirs: LogDirs,
     /// The volumes of the log directories, at the largest size that they can be expanded to.
@@ -100,6 +102,7 @@ pub struct Balancer {
 #[derive(Clone, Debug)]
 struct Current {
     policy: Policy,
+    leader_zones: LeaderZones,
     moves: Moves,
     /// The replicas that the partitions of `moves.targets` had.
     origins: Vec<Vec<NodeId>>,
@@ -152,8 +155,8 @@ impl Balancer {
         if let Some(current) = self.current.take()
             && current.has_begun
         {
-            let remainder =
-                if current.policy == policy { current.remainder(&observed.partitions, &full) } else { None };
+            let is_valid = current.policy == policy && current.leader_zones == observed.leader_zones;
+            let remainder = if is_valid { current.remainder(&observed.partitions, &full) } else { None };
             self.has_caught_up = remainder.is_some() || !activity.is_rebalancing;
             if let Some(moves) = self.continue_plan(current, remainder, observed, &options) {
                 return Ok(moves);
@@ -233,7 +236,14 @@ impl Balancer {
         if !moves.partitions().is_empty() {
             let origins =
                 moves.targets.keys().map(|partition| partitions[partition].replicas.clone()).collect();
-            self.current = Some(Current { policy, moves: moves.clone(), origins, loads, has_begun: false });
+            self.current = Some(Current {
+                policy,
+                leader_zones: observed.leader_zones.clone(),
+                moves: moves.clone(),
+                origins,
+                loads,
+                has_begun: false,
+            });
         }
         Ok(moves)
     }
@@ -246,7 +256,13 @@ impl Balancer {
         self.settled_volumes.clone_from(&volumes);
 
         let traffic_bytes_max = policy.traffic_bytes_per_day.saturating_sub(self.history.spent_bytes());
-        Options { strategy: policy.strategy, volumes, traffic_bytes_max, ..Options::default() }
+        Options {
+            strategy: policy.strategy,
+            volumes,
+            traffic_bytes_max,
+            leader_zones: observed.leader_zones.clone(),
+            ..Options::default()
+        }
     }
 
     /// Ignores any growth of the space that no replica accounts for. It is taken to be files that await their deletion.

@@ -2,7 +2,8 @@
 //! in id order, and partitions by their index in name order.
 //!
 //! Every rule edits the draft through [`Draft::change`], which keeps the loads equal to the sums over the assignment, and
-//! notes the edit in a journal so that a rule can take it back.
+//! notes the edit in a journal so that a rule can take it back. It also keeps the replicas in a topic's leader zone in front,
+//! so that the first replica is always the one that the controller prefers.
 
 mod start;
 
@@ -59,6 +60,8 @@ pub(super) struct Partition<'a> {
     usual_traffic: TrafficLoad,
     /// See [`Options::pinned`].
     pub(super) is_pinned: bool,
+    /// See [`Options::leader_zones`].
+    leader_zone: Option<&'a BTreeSet<NodeId>>,
     /// The most important reason for its changes so far.
     cause: Option<Cause>,
 }
@@ -113,7 +116,7 @@ impl Draft<'_> {
 
             // Another order of the followers is not worth a reassignment.
             let is_same = target.len() == placed.replicas.len()
-                && target.first() == placed.replicas.first()
+                && target.first() == self.options.leader_first(name, &placed.replicas).first()
                 && target.iter().all(|id| placed.replicas.contains(id));
             if is_same || !is_included(placed) {
                 continue;
@@ -143,6 +146,7 @@ impl Draft<'_> {
     pub(super) fn change(&mut self, partition: usize, cause: Cause, edit: impl FnOnce(&mut Vec<usize>)) {
         let mut replicas = self.partitions[partition].replicas.clone();
         edit(&mut replicas);
+        replicas.sort_by_key(|broker| !self.is_in_leader_zone(partition, *broker));
 
         let replicas_before = self.replace(partition, replicas);
         let cause_before = self.partitions[partition].cause;
@@ -206,15 +210,34 @@ impl Draft<'_> {
         self.partitions[partition].replicas[0]
     }
 
+    /// Whether the partition's topic has a leader zone, and the broker is in it.
+    pub(super) fn is_in_leader_zone(&self, partition: usize, broker: usize) -> bool {
+        self.partitions[partition].leader_zone.is_some_and(|zone| zone.contains(&self.brokers[broker].id))
+    }
+
+    /// Whether the partition has no replica in the leader zone that its topic has.
+    pub(super) fn lacks_leader_zone(&self, partition: usize) -> bool {
+        let Partition { leader_zone, replicas, .. } = &self.partitions[partition];
+        leader_zone.is_some() && !replicas.iter().any(|broker| self.is_in_leader_zone(partition, *broker))
+    }
+
+    /// Whether `to` can get the leadership without taking it out of the leader zone.
+    pub(super) fn may_lead(&self, partition: usize, to: usize) -> bool {
+        self.is_in_leader_zone(partition, to) || !self.is_in_leader_zone(partition, self.leader(partition))
+    }
+
     /// How many of a partition's replicas are in the rack of `broker`.
     pub(super) fn count_in_rack_of(&self, partition: usize, broker: usize) -> usize {
         let rack = self.brokers[broker].rack;
         self.partitions[partition].replicas.iter().filter(|other| self.brokers[**other].rack == rack).count()
     }
 
-    /// Whether a replica can move without undoing the spread over racks.
+    /// Whether a replica can move without undoing the spread over racks, or taking the leader out of its zone.
     pub(super) fn keeps_racks(&self, partition: usize, from: usize, to: usize) -> bool {
         if self.partitions[partition].replicas.contains(&to) {
+            return false;
+        }
+        if from == self.leader(partition) && !self.may_lead(partition, to) {
             return false;
         }
 

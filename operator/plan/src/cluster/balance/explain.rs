@@ -19,6 +19,7 @@ const REPORTED_BYTES_MIN: u64 = 1 << 30;
 pub enum Cause {
     BrokerRemoved,
     ReplicationFactor,
+    LeaderZone,
     Racks,
     VolumeFull,
     TopicReplicas,
@@ -42,6 +43,7 @@ impl Cause {
         match self {
             Cause::BrokerRemoved => "a broker is being emptied",
             Cause::ReplicationFactor => "the replication factor changes",
+            Cause::LeaderZone => "no replica is in the topic's leader zone",
             Cause::Racks => "replicas share a rack",
             Cause::VolumeFull => "a volume is more than 80% full",
             Cause::TopicReplicas => "the topic's replicas are uneven",
@@ -93,7 +95,7 @@ pub fn loads(
         let target = moves.targets.get(partition).unwrap_or(&placed.replicas);
         for (when, replicas) in [&placed.replicas, target].into_iter().enumerate() {
             let traffic_load = rates.map(|it| it.traffic_load(partition, replicas.len())).unwrap_or_default();
-            for (position, id) in replicas.iter().enumerate() {
+            for (position, id) in options.leader_first(partition, replicas).iter().enumerate() {
                 let load = &mut loads.entry(*id).or_insert_with(|| empty(*id))[when];
                 load.replicas += 1;
                 load.leaders += u64::from(position == 0);

@@ -88,7 +88,7 @@ impl Draft<'_> {
     /// The followers that may become the partition's leader.
     fn successors(&self, scope: &Scope, partition: usize) -> impl Iterator<Item = usize> {
         let replicas = &self.partitions[partition].replicas;
-        let followers = replicas.iter().copied().skip(1);
+        let followers = replicas.iter().copied().skip(1).filter(move |to| self.may_lead(partition, *to));
         followers.filter(move |to| {
             scope.topic.is_some() || self.keeps_topic(partition, Role::Leader, replicas[0], *to)
         })

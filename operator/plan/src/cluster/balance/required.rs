@@ -1,4 +1,4 @@
-//! The moves that no threshold defers: for replication factors, removed brokers and racks.
+//! The moves that no threshold defers: for replication factors, removed brokers, leader zones and racks.
 
 use std::cmp::Reverse;
 
@@ -29,6 +29,25 @@ impl Draft<'_> {
                 && let Some(broker) = self.best_host(partition)
             {
                 self.change(partition, Cause::ReplicationFactor, |replicas| replicas.push(broker));
+            }
+        }
+    }
+
+    /// Moves one replica into the leader zone of each partition that has none there, if a broker there has the space.
+    pub(super) fn enter_leader_zones(&mut self) {
+        for partition in 0..self.partitions.len() {
+            if self.lacks_leader_zone(partition)
+                && let Some(to) = self.best_host(partition)
+                && self.is_in_leader_zone(partition, to)
+                && self.overflow_bytes(partition, to) == 0
+                && let Some(position) = self.most_dispensable_replica(partition)
+            {
+                self.transfer(
+                    partition,
+                    self.partitions[partition].replicas[position],
+                    to,
+                    Cause::LeaderZone,
+                );
             }
         }
     }
@@ -86,15 +105,29 @@ impl Draft<'_> {
     fn best_host(&self, partition: usize) -> Option<usize> {
         let others =
             (0..self.brokers.len()).filter(|broker| !self.partitions[partition].replicas.contains(broker));
+        let lacks_zone = self.lacks_leader_zone(partition);
 
         others.min_by_key(|&broker| {
-            let Broker { bytes, replicas, limits, .. } = &self.brokers[broker];
+            let Broker { bytes, replicas, .. } = &self.brokers[broker];
             let replicas_in_rack = self.count_in_rack_of(partition, broker);
-            let bytes_after = bytes.load + self.partitions[partition].bytes;
-            let overflow_bytes = bytes_after.saturating_sub(limits.relieved).max(0);
+            let overflow_bytes = self.overflow_bytes(partition, broker);
+            let misses_zone = lacks_zone && !self.is_in_leader_zone(partition, broker);
             let cost_for_topic = self.cost_for_topic(partition, broker, 1);
-            (replicas_in_rack, overflow_bytes, cost_for_topic, bytes.surplus(), replicas.surplus())
+            (
+                replicas_in_rack,
+                overflow_bytes,
+                misses_zone,
+                cost_for_topic,
+                bytes.surplus(),
+                replicas.surplus(),
+            )
         })
+    }
+
+    /// How far one more replica would fill a broker beyond the level to which a full one is relieved.
+    fn overflow_bytes(&self, partition: usize, broker: usize) -> i64 {
+        let Broker { bytes, limits, .. } = &self.brokers[broker];
+        (bytes.load + self.partitions[partition].bytes).saturating_sub(limits.relieved).max(0)
     }
 
     /// How much worse the partition's topic is spread if `broker` gets this many more of its replicas.

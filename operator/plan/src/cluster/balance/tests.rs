@@ -1,6 +1,7 @@
 //! Tests of the balancer's guarantees.
 
 mod bound;
+mod leader_zones;
 mod load;
 mod over_time;
 

@@ -47,6 +47,7 @@ pub(in crate::cluster) fn observed(facts: &Facts, layout: &Layout, now: Instant)
         now,
         brokers: layout.brokers.clone(),
         partitions: placed(facts, layout),
+        leader_zones: layout.leader_zones.clone(),
         log_dirs: layout.log_dirs.clone(),
         volumes: layout.volumes.clone(),
         expandable_volumes: Default::default(),

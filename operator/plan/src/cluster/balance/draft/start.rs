@@ -114,9 +114,14 @@ impl<'a> Draft<'a> {
 
 impl<'a> Partition<'a> {
     /// The partition with those of its replicas that are on the brokers `ids`.
-    fn new(name: &'a TopicPartition, placed: &'a PlacedPartition, ids: &[NodeId], options: &Options) -> Self {
-        let replicas: Vec<usize> =
-            placed.replicas.iter().filter_map(|id| ids.binary_search(id).ok()).collect();
+    fn new(
+        name: &'a TopicPartition,
+        placed: &'a PlacedPartition,
+        ids: &[NodeId],
+        options: &'a Options,
+    ) -> Self {
+        let ranked = options.leader_first(name, &placed.replicas);
+        let replicas: Vec<usize> = ranked.iter().filter_map(|id| ids.binary_search(id).ok()).collect();
         let cause = if replicas.len() < placed.replicas.len() { Some(Cause::BrokerRemoved) } else { None };
         let traffic = counted_traffic(options);
 
@@ -129,6 +134,7 @@ impl<'a> Partition<'a> {
             traffic: traffic.recent.traffic_load(name, placed.replication_factor),
             usual_traffic: traffic.usual.traffic_load(name, placed.replication_factor),
             is_pinned: options.pinned.contains(name),
+            leader_zone: options.leader_zones.get(&name.topic),
             cause,
         }
     }

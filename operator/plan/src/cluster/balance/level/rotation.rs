@@ -88,10 +88,11 @@ impl Draft<'_> {
         None
     }
 
-    /// A handover to each of the partition's followers.
+    /// A handover to each follower that may lead the partition.
     fn handovers(&self, partition: usize) -> impl Iterator<Item = Handover> {
         self.partitions[partition].replicas[1..]
             .iter()
+            .filter(move |follower| self.may_lead(partition, **follower))
             .map(move |&new_leader| Handover { partition, new_leader })
     }
 

@@ -154,8 +154,11 @@ impl Draft<'_> {
         }
 
         let is_leader = self.leader(index) == from;
-        let is_possible =
-            if need.measure == Measure::LeaderTraffic { is_leader } else { self.may_move(index, from, to) };
+        let is_possible = if need.measure == Measure::LeaderTraffic {
+            is_leader && self.may_lead(index, to)
+        } else {
+            self.may_move(index, from, to)
+        };
         if !is_possible {
             return None;
         }

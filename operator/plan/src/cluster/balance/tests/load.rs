@@ -27,7 +27,7 @@ pub(super) fn volumes(sizes: &[(u64, u64)]) -> Volumes {
     (0..).map(NodeId).zip(sizes.iter().map(one)).collect()
 }
 
-fn with_traffic(partitions: &Partitions, rates: &[[u64; 2]]) -> Options {
+pub(super) fn with_traffic(partitions: &Partitions, rates: &[[u64; 2]]) -> Options {
     let rates = rates.iter().map(|it| it.map(|rate| rate * MIB));
     let recent = Rates { partitions: partitions.keys().cloned().zip(rates).collect(), ..Rates::default() };
     Options { traffic: Some(Traffic { usual: recent.clone(), recent }), ..by_load() }
