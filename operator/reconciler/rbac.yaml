@@ -89,7 +89,7 @@ nodes:
   verbs: [get]
 - apiGroups: [""]
   resources: [nodes]                              # the label that names the rack of a broker; nodeAddressType
-  verbs: [get, list]                              # list: whether the machine of a local volume exists
+  verbs: [get, list]                              # list: the machine of a local volume; the zones of clients
 - apiGroups: [""]
   resources: [persistentvolumes]                  # storage.autoReplace: the machine of a local volume
   verbs: [get]

@@ -27,6 +27,7 @@ mod service_accounts;
 mod sign_in;
 mod storage;
 mod topic_policy;
+mod zones;
 
 pub use audit::{Audit, AuditClass};
 pub use bootstrap_service::{BootstrapService, BootstrapServiceState};
@@ -45,6 +46,7 @@ pub use sign_in::SignIn;
 pub use storage::*;
 pub(crate) use topic_policy::check_policies;
 pub use topic_policy::{ConfigLimit, CountRange, PolicyAction, TopicPolicy, TopicTotals};
+pub use zones::{BucketTransport, ClientZones, ZoneSubnet};
 
 pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, transition_violations, violations};
 pub use security::{
@@ -109,6 +111,10 @@ pub struct KafkaClusterSpec {
     /// spreads the pods across those failure domains.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rack: Option<Rack>,
+    /// `{}` lets topics with `ottla.transport: bucket` replicate between zones through a bucket. It needs `rack` and
+    /// `remoteStorage`, and implies `rack.clientZones`. A change triggers a rolling restart of the brokers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bucket_transport: Option<BucketTransport>,
     /// Settings of the cluster's NetworkPolicy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub network_policy: Option<NetworkPolicySettings>,
@@ -293,6 +299,10 @@ pub struct Rack {
     /// `topology.kubernetes.io/zone`.
     #[schemars(length(min = 1, max = 317))]
     pub topology_key: String,
+    /// `{}` makes consumers read from a replica in their own zone, without `client.rack`. The operator derives the
+    /// zones' subnets from the Nodes. A change restarts no pod.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client_zones: Option<ClientZones>,
 }
 
 /// Controls when changes to a running cluster are applied.

@@ -42,6 +42,7 @@ pub use decide::free_machines::awaited_machine;
 pub use decide::replacements::{Replacement, replacements};
 pub use facts::{Facts, Inputs};
 pub use live::certificates::{Certificates, Issued, Step};
+pub use live::client_zones::{NodeNetwork, NodeNetworks, needs_zones_probe};
 pub use live::configuration::BrokerConfigs;
 pub use live::corrections::{Correction, correction};
 pub use live::diagnosis::event_subjects;

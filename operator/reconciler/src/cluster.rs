@@ -8,6 +8,7 @@ mod act;
 mod backup;
 mod brokers;
 mod certificates;
+mod client_zones;
 pub(crate) mod diagnosis;
 mod exposure;
 mod features;
@@ -53,6 +54,7 @@ use crate::resources::{for_kind, kafka_clusters};
 use crate::watch::{self, FirstLists, Update};
 use brokers::Brokers;
 use certificates::Identities;
+use client_zones::NodeLists;
 use index::ObjectIndex;
 use monitor::Monitor;
 use queue::Queue;
@@ -76,6 +78,7 @@ struct Worker<E: Env> {
     index: Arc<ObjectIndex>,
     monitor: Monitor<E>,
     signing_keys: SigningKeys,
+    node_lists: NodeLists,
     announcements: Mutex<Announcements>,
     /// For each cluster with reassignments: since when this process knows of them, and their throttle.
     throttles: Mutex<HashMap<Key, (String, Throttle)>>,
@@ -126,6 +129,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
         index: Arc::new(ObjectIndex::new(&context.options.namespaces)),
         monitor: Monitor::new(),
         signing_keys: SigningKeys::default(),
+        node_lists: NodeLists::default(),
         announcements: Mutex::default(),
         throttles: Mutex::default(),
         balancers: Mutex::default(),

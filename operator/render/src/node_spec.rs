@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{Durability, KafkaCluster, ListenerType, Pool, Restore, Role};
+use api::{BucketTransport, Durability, KafkaCluster, ListenerType, Pool, Restore, Role};
 use serde::{Deserialize, Serialize};
 
 use crate::{NodeAudit, NodeRemote, NodeSecurity};
@@ -13,9 +13,9 @@ use crate::{NodeAudit, NodeRemote, NodeSecurity};
 /// Version 2 added [`NodeSpec::security`], version 3 listeners that refuse TLS 1.2 or accept any audience, version 4
 /// Kerberos and delegation tokens, version 5 [`NodeSpec::remote`], version 6 the backup and [`NodeSpec::restore`],
 /// version 7 the bucket's proxy and KMS key, a restore that is exact or conditional, ends at a time or names a pin,
-/// [`NodeSpec::fsync`], [`NodeSpec::audit`] and listeners for ServiceAccounts, and version 8 the groups and the further
-/// checks of OAuth tokens.
-pub const NODE_SPEC_VERSION: u32 = 8;
+/// [`NodeSpec::fsync`], [`NodeSpec::audit`] and listeners for ServiceAccounts, version 8 the groups and the further
+/// checks of OAuth tokens, and version 9 [`NodeSpec::transport`].
+pub const NODE_SPEC_VERSION: u32 = 9;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
 pub const CONTROLLER_LISTENER: &str = "controller";
@@ -60,6 +60,9 @@ pub struct NodeSpec {
     /// What the audit log records, if the resource says so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub audit: Option<NodeAudit>,
+    /// The brokers' bucket transport.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub transport: Option<BucketTransport>,
 }
 
 /// The role of a node.
@@ -109,8 +112,16 @@ impl NodeSpec {
         let fsync_version = if fsync { 7 } else { 1 };
         let audit = NodeAudit::from_spec(spec);
         let audit_version = if audit.is_some() { 7 } else { 1 };
+        let transport = spec.bucket_transport.clone().filter(|_| pool.roles.contains(&Role::Broker));
+        let transport_version = if transport.is_some() { 9 } else { 1 };
         NodeSpec {
-            version: security.version().max(remote_version).max(fsync_version).max(audit_version),
+            version: security
+                .version()
+                .max(remote_version)
+                .max(fsync_version)
+                .max(audit_version)
+                .max(transport_version),
+            transport,
             audit,
             fsync,
             restore: spec.restore.as_deref().cloned(),
@@ -186,8 +197,8 @@ mod tests {
     fn a_newer_writer_may_add_fields_but_not_change_the_rest() {
         let more = JSON.replacen('{', r#"{"later":{"a":[1]},"#, 1);
         assert_eq!(NodeSpec::from_json(&more).unwrap(), NodeSpec::from_json(JSON).unwrap());
-        let newer = r#"{"version":9,"everything":"else"}"#;
-        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 9 })));
+        let newer = r#"{"version":10,"everything":"else"}"#;
+        assert!(matches!(NodeSpec::from_json(newer), Err(NodeSpecError::TooNew { found: 10 })));
         for bad in ["", "{}", r#"{"version":1}"#, &JSON.replace("[\"broker\"]", "[\"witness\"]")] {
             assert!(matches!(NodeSpec::from_json(bad), Err(NodeSpecError::Malformed(_))), "{bad}");
         }

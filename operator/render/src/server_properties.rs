@@ -127,6 +127,10 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
         entries.extend(facts.reloads_addresses.then(|| (RELOAD_ADDRESSES_KEY, "true".to_owned())));
         entries.extend(facts.rack.clone().map(|rack| ("broker.rack", rack)));
         entries.extend(spec.fsync.then(|| ("ottla.durability", "fsync".to_owned())));
+        if let Some(transport) = &spec.transport {
+            entries.push(("ottla.transport.enable", "true".to_owned()));
+            entries.extend(transport.url.clone().map(|url| ("ottla.transport.url", url)));
+        }
     }
     entries.extend([
         ("controller.listener.names", upper(CONTROLLER_LISTENER)),

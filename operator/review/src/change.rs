@@ -151,6 +151,7 @@ reasons! {
         RiskIntroduced: "An existing topic gets a setting that the operator warns of.",
         ProtectionRemoved: "A guard is removed, such as `deletionPolicy: Retain`, an annotation against pruning, a policy or a part of its reach, or the mode `Observe` of an external cluster.",
         LimitLowered: "Clients may be refused or throttled, as by a lower size limit or quota.",
+        LatencyRaised: "Producers wait longer, because a topic gets `ottla.transport: bucket`.",
         Stopped: "A cluster, link, connector or group of workers stops, or copies less.",
     }
     Unknown {

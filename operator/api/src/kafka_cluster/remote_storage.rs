@@ -135,7 +135,7 @@ impl RemoteStorage {
 
     /// The path of a `file:` URL: an absolute one, or a name.
     pub fn directory(&self) -> Option<&str> {
-        self.url.strip_prefix("file://").or_else(|| self.url.strip_prefix("file:"))
+        directory(&self.url)
     }
 
     /// The Secret with the credentials, if they come from one.
@@ -177,20 +177,24 @@ impl RemoteStorage {
     }
 }
 
+pub(super) const NOT_A_BUCKET_URL: &str = "use s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or azure://CONTAINER/PREFIX, \
+    with letters, digits, '.', '_' and '-'; under 'ottla up' also file:NAME or file:///DIRECTORY";
+
+/// [`is_bucket_url`] for `self.url`.
+macro_rules! bucket_url_cel {
+    () => {
+        "self.url.matches('^(s3|gs|azure):/(/[A-Za-z0-9_][A-Za-z0-9._-]*)+/?$') || \
+         self.url.matches('^file:([A-Za-z0-9_][A-Za-z0-9._-]*$|///[^/])')"
+    };
+}
+pub(super) use bucket_url_cel;
+
 const STORAGE: &[Rule<RemoteStorage>] = &[
     Rule {
         field: "url",
-        message: "use s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or azure://CONTAINER/PREFIX, with letters, digits, '.', \
-                  '_' and '-'; under 'ottla up' also file:NAME or file:///DIRECTORY",
-        cel: "self.url.matches('^(s3|gs|azure):/(/[A-Za-z0-9_][A-Za-z0-9._-]*)+/?$') || \
-              self.url.matches('^file:([A-Za-z0-9_][A-Za-z0-9._-]*$|///[^/])')",
-        holds: |it| match it.url.split_once("://") {
-            Some(("s3" | "gs" | "azure", path)) => {
-                path.strip_suffix('/').unwrap_or(path).split('/').all(is_name)
-            }
-            Some(("file", path)) => path.strip_prefix('/').is_some_and(|rest| rest.starts_with(|c| c != '/')),
-            _ => it.url.strip_prefix("file:").is_some_and(is_name),
-        },
+        message: NOT_A_BUCKET_URL,
+        cel: bucket_url_cel!(),
+        holds: |it| is_bucket_url(&it.url),
     },
     Rule {
         field: "endpoint",
@@ -323,6 +327,18 @@ pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation
     if let Some(ca) = &storage.ca {
         check(CA_SOURCE, "spec.remoteStorage.ca", ca, violations);
     }
+}
+
+pub(super) fn is_bucket_url(url: &str) -> bool {
+    match url.split_once("://") {
+        Some(("s3" | "gs" | "azure", path)) => path.strip_suffix('/').unwrap_or(path).split('/').all(is_name),
+        Some(("file", path)) => path.strip_prefix('/').is_some_and(|rest| rest.starts_with(|c| c != '/')),
+        _ => url.strip_prefix("file:").is_some_and(is_name),
+    }
+}
+
+pub(super) fn directory(url: &str) -> Option<&str> {
+    url.strip_prefix("file://").or_else(|| url.strip_prefix("file:"))
 }
 
 fn is_proxy_url(url: &str) -> bool {

@@ -302,6 +302,7 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     super::audit::check_spec(spec, violations);
     super::remote_storage::check_spec(spec, violations);
     super::restore::check_spec(spec, violations);
+    super::zones::check_spec(spec, violations);
     schema_registry::check_spec(spec, violations);
     super::check_policies(&spec.topic_policies, violations);
     found
@@ -363,6 +364,7 @@ pub(super) fn spec_validations() -> Vec<Value> {
         validations(super::service_accounts::SPEC, &[]),
         validations(super::restore::SPEC, &[]),
         validations(super::bootstrap_service::SPEC, &[]),
+        validations(super::zones::SPEC, &[]),
     ]
     .concat()
 }

@@ -10,6 +10,8 @@ use std::collections::BTreeSet;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 
+use model::zones::CLIENT_ZONES_KEY;
+
 use super::build::configuration::ConfigChange;
 use super::build::upkeep::Upkeep;
 use super::build::{Desired, Held, budgets, exposure, extra_metadata, stateful_set};
@@ -18,7 +20,7 @@ use super::decide::features::{self, FeatureChange};
 use super::decide::{Allowed, restarts};
 use super::live::corrections::for_pool;
 use super::live::topic_policies::{self, Enforcement};
-use super::live::{self, adoption, approval, fence, ownership, pools, stale};
+use super::live::{self, adoption, approval, client_zones, fence, ownership, pools, stale};
 use super::names::Names;
 use super::validate::Valid;
 use super::{Facts, Problem, Restart, expansions, owned};
@@ -112,6 +114,9 @@ fn from_spec(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -
     } else if allowed.defers {
         plan.problems.extend(approval::hold(facts));
         plan.held = Some(changes);
+    }
+    if let Some(table) = client_zones::due_table(facts) {
+        plan.configs.push(ConfigChange { key: CLIENT_ZONES_KEY.to_owned(), value: Some(table) });
     }
     if allowed.scales {
         match features::due(facts, !restarts.is_empty()) {

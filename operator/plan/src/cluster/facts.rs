@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::{FeatureStatus, KafkaCluster, KafkaClusterStatus};
 
-use super::{Assessment, BrokerConfigs, Certificates, Exposure, ServiceAccountFacts};
+use super::{Assessment, BrokerConfigs, Certificates, Exposure, NodeNetworks, ServiceAccountFacts};
 use crate::objects::event::ObjectEvent;
 use crate::{NamespacePolicy, Objects};
 
@@ -42,6 +42,8 @@ pub struct Facts {
     pub objects: Objects,
     /// The labels of the Kubernetes nodes in [`super::nodes_of_rackless_pods`], if they could be read.
     pub node_labels: BTreeMap<String, BTreeMap<String, String>>,
+    /// All Nodes with a zone; `None` unless the cluster detects the zones of its clients.
+    pub node_networks: Option<NodeNetworks>,
     /// What else was observed for the listeners.
     pub exposure: Exposure,
     /// What was observed for the listeners for ServiceAccounts.
@@ -128,6 +130,7 @@ impl Facts {
             deleted_machines: BTreeMap::new(),
             wiped_machines: BTreeMap::new(),
             node_labels: BTreeMap::new(),
+            node_networks: None,
             exposure: Exposure::default(),
             service_accounts: ServiceAccountFacts::default(),
             namespace_policy: NamespacePolicy::default(),

@@ -6,6 +6,7 @@ pub(super) mod bucket_owner;
 pub(super) mod bucket_wait;
 pub(super) mod budgets;
 pub(super) mod certificates;
+pub(super) mod client_zones;
 pub(super) mod configuration;
 pub(super) mod corrections;
 pub(super) mod diagnosis;

@@ -12,8 +12,8 @@ use super::change::ObjectChange;
 use super::compare::Plan;
 use super::live::pods::{find, stuck_terminating};
 use super::live::{
-    bucket_wait, corrections, diagnosis, failed_volumes, health, image, inherited_config, lost_volumes,
-    point_requests, remote, restore, rollout, secret_backup, service_accounts, topic_policies,
+    bucket_wait, client_zones, corrections, diagnosis, failed_volumes, health, image, inherited_config,
+    lost_volumes, point_requests, remote, restore, rollout, secret_backup, service_accounts, topic_policies,
 };
 use super::names::{Names, node_ids};
 use super::validate::configuration;
@@ -100,6 +100,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
 
     conditions.extend(listeners::keytabs_condition(facts));
     conditions.extend(service_accounts::conditions(facts));
+    conditions.extend(client_zones::condition(facts));
     conditions.extend(health::bucket_condition(facts));
     conditions.extend(health::recovery_conditions(facts));
     conditions.extend(secret_backup::condition(facts, progress.secret_backup.as_ref()));

@@ -37,6 +37,7 @@ mod topic_policies;
 mod upgrades;
 mod volume_attributes;
 mod workloads;
+mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -102,6 +103,7 @@ impl World {
             image_pull_secrets: Vec::new(),
             operator_namespace: "ottla".to_owned(),
             node_labels: BTreeMap::new(),
+            node_networks: None,
             exposure: Exposure::default(),
             service_accounts: ServiceAccountFacts::default(),
             namespace_policy: NamespacePolicy::default(),
@@ -624,7 +626,7 @@ fn a_pod_is_annotated_with_its_rack_once_scheduled() {
     world.reconcile();
     assert_eq!(nodes_of_rackless_pods(&world.facts), BTreeSet::new());
 
-    let rack = |key: &str| Some(api::Rack { topology_key: key.to_owned() });
+    let rack = |key: &str| Some(api::Rack { topology_key: key.to_owned(), client_zones: None });
     world.facts.cluster.spec.rack = rack(ZONE);
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-0: rack"]);
     world.start_pod("demo");
@@ -658,7 +660,7 @@ fn a_pod_is_annotated_with_its_rack_once_scheduled() {
 #[test]
 fn racks_are_for_brokers_and_spread_all_pods() {
     let mut cluster = parse(include_str!("../../../../examples/separate-controllers.yaml"));
-    cluster.spec.rack = Some(api::Rack { topology_key: "example.com/room".to_owned() });
+    cluster.spec.rack = Some(api::Rack { topology_key: "example.com/room".to_owned(), client_zones: None });
     let mut world = World::new(cluster);
     world.reconcile();
     for (pool, files) in [("controllers", 2), ("brokers", 3)] {

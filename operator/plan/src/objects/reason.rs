@@ -114,6 +114,24 @@ reasons! {
         AllReplicasInSync,
         /// A broker of a later release reports a problem that this operator has no reason for. The message has it.
         BrokerProblem,
+        /// The named brokers [send records directly](../concepts/zones.md#replication-through-the-bucket), because the
+        /// bucket or a follower's broker keeps failing. No client fails, but the traffic between zones costs money.
+        BucketTransportBypassed,
+        /// A topic has `ottla.transport: bucket`, and the named brokers have no bucket transport. Set `spec.bucketTransport`.
+        BucketTransportDisabled,
+        /// No broker is in the zone of a topic's [`ottla.leader.zone`](../concepts/zones.md#leaders-in-the-producers-zone).
+        /// Correct the config.
+        LeaderZoneUnknown,
+        /// The brokers do not have the newest subnets of the [clients' zones](../concepts/zones.md#consumers-read-in-their-zone),
+        /// or none is reachable. The operator retries.
+        ClientZonesPending,
+        /// No Node shows a zone and an address. Label the Nodes, or set `spec.rack.clientZones.subnets`.
+        NoClientZones,
+        /// The operator cannot list the Nodes, so the brokers keep the subnets that they have. The message has the error.
+        NodesNotListed,
+        /// The Nodes' subnets exceed the 32,767 characters of a config, even when merged. List wider ones in
+        /// `spec.rack.clientZones.subnets`.
+        TooManySubnets,
         /// The named brokers run without [`Fsync`](../concepts/durability.md), and others with it. This ends with the
         /// rolling restart that changes `spec.durability`.
         DurabilityDiffers,

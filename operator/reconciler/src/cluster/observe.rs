@@ -105,6 +105,7 @@ pub(super) async fn observe<E: Env>(
     let mut base = kubernetes_facts(worker, key, resource, spec, discovery).await?;
     let exposure = super::exposure::observe(context, key, &mut base).await;
     let (node_labels, unread_node) = node_labels(context, &base).await;
+    let node_networks = worker.node_lists.observe(context, spec).await;
     let namespace_policy = crate::namespace_policy::read(context, &key.namespace).await?;
     let (certificates, env, renewal) = match certificates::desired(worker, key, &base).await {
         Ok(desired) => desired,
@@ -139,6 +140,7 @@ pub(super) async fn observe<E: Env>(
     let facts = Facts {
         objects,
         node_labels,
+        node_networks,
         namespace_policy,
         certificates: Some(certificates),
         configs,
@@ -271,7 +273,10 @@ async fn broker_configs<E: Env>(
 
     let mut configs = configs.ok()?;
     if !facts.cluster.spec.topic_policies.is_empty() {
-        brokers::probe_policies(client?, key, &mut configs).await;
+        brokers::probe_key(client?, key, plan::rules::policies::CONFIG_KEY, &mut configs).await;
+    }
+    if plan::cluster::needs_zones_probe(facts) {
+        brokers::probe_key(client?, key, model::zones::CLIENT_ZONES_KEY, &mut configs).await;
     }
     Some(configs)
 }

@@ -349,3 +349,17 @@ fn fsync_durability_reaches_only_brokers_and_no_older_agent_ignores_it() {
     cluster.spec.pools[0].roles.retain(|role| *role == api::Role::Controller);
     assert!(!NodeSpec::for_pool(&cluster, &cluster.spec.pools[0]).fsync);
 }
+
+#[test]
+fn the_bucket_transport_reaches_only_brokers_and_no_older_agent_ignores_it() {
+    let (broker, facts) = sample(include_str!("../../../../e2e/data/valid/zones.yaml"));
+    let text = server_properties(&broker, &facts).unwrap();
+    assert_eq!(broker.version, 9);
+    assert!(text.contains("\nottla.transport.enable=true\nottla.transport.url=s3://packs/zones\n"), "{text}");
+
+    let mut cluster = cluster("{}");
+    cluster.spec.bucket_transport = Some(api::BucketTransport::default());
+    cluster.spec.pools[0].roles.retain(|role| *role == api::Role::Controller);
+    let controller = NodeSpec::for_pool(&cluster, &cluster.spec.pools[0]);
+    assert_eq!((controller.version, controller.transport), (1, None));
+}

@@ -230,7 +230,8 @@ fn named_field(reason: &RestartReason, pool: &Pool) -> Option<String> {
         RestartReason::Requested => format!("metadata.annotations.{RESTART}"),
         RestartReason::Image { .. } => "spec.image".to_owned(),
         RestartReason::Fence | RestartReason::Unfence => "spec.fencedBroker".to_owned(),
-        RestartReason::Rack => "spec.rack".to_owned(),
+        RestartReason::Rack => "spec.rack.topologyKey".to_owned(),
+        RestartReason::BucketTransport => "spec.bucketTransport".to_owned(),
         _ => return None,
     })
 }

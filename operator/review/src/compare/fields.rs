@@ -36,7 +36,8 @@ const IMPLIED_DEFAULTS: [(Kind, &str, &str); 19] = [
 ];
 
 /// The objects that mean something even if all their fields have defaults.
-const SWITCHES: [&str; 5] = ["restore", "autoReplace", "takeOver", "tls", "quotas"];
+const SWITCHES: [&str; 7] =
+    ["bucketTransport", "clientZones", "restore", "autoReplace", "takeOver", "tls", "quotas"];
 
 /// The schema of each kind's spec.
 pub(super) static SCHEMAS: LazyLock<BTreeMap<String, Value>> = LazyLock::new(|| {

@@ -1,5 +1,7 @@
-//! The configs of a topic whose change makes the brokers refuse what they accept today, or count a record's age from
-//! another time. The values are effective ones, as in [`super::retention`].
+//! The configs of a topic whose change makes the brokers refuse what they accept today, respond later, or count a
+//! record's age from another time. The values are effective ones, as in [`super::retention`].
+
+use model::zones::TRANSPORT_KEY;
 
 use super::Pair;
 use super::retention::Effective;
@@ -34,6 +36,12 @@ pub(crate) fn changes(topics: Pair<Effective<'_>>) -> Vec<(Reason, &'static str,
         let effect =
             "retention counts from the producers' timestamps, so a record with an old one is deleted early";
         changes.push((Reason::DependsOnLiveState, TIMESTAMP_TYPE, describe(TIMESTAMP_TYPE, effect)));
+    }
+
+    let transports = topics.map(|topic| topic.value(TRANSPORT_KEY));
+    if transports.differs() && transports.new == "bucket" {
+        let effect = "acknowledgements wait for the bucket, usually some hundred milliseconds";
+        changes.push((Reason::LatencyRaised, TRANSPORT_KEY, describe(TRANSPORT_KEY, effect)));
     }
     changes
 }

@@ -429,6 +429,7 @@ const CLUSTER: &[Rule] = &[
         BackupReduced,
         "a stop writes no last point",
     ),
+    rule(&["rack.clientZones"], Always, Changed, "consumers may read from other replicas"),
     rule(&["pools", "listeners", "topicPolicies"], WholeItem, Changed, ""),
     plain(&[
         "pools[].affinity",
@@ -493,6 +494,7 @@ const CLUSTER: &[Rule] = &[
     plain(&[
         "audit.events",
         "audit.excludePrincipals",
+        "bucketTransport",
         "certificateAuthorities",
         "changes",
         "delegationTokens.enabled",
@@ -520,6 +522,7 @@ const CLUSTER: &[Rule] = &[
         "config.message.max.bytes",
         "config.min.insync.replicas",
         "config.num.partitions",
+        "config.ottla.transport",
         "config.unclean.leader.election.enable",
     ]),
     // Threads, buffers and intervals, which change only speed.
@@ -606,6 +609,7 @@ const TOPIC: &[Rule] = &[
         RecordsSkipped,
         "share groups can no longer copy their rejected records here",
     ),
+    rule(&["config.ottla.leader.zone"], Always, Changed, "the leaders move at the next preferred election"),
     rule(&["partitions", "replicas"], Always, Changed, "the topic stays as it is"),
     plain(&["drift", "topicName"]),
     // `retention`, `limits` and the operator's warnings have explained the changes of these that do harm.
@@ -619,6 +623,7 @@ const TOPIC: &[Rule] = &[
         "config.min.compaction.lag.ms",
         "config.min.insync.replicas",
         "config.ottla.remote.upload.interval.ms",
+        "config.ottla.transport",
         "config.remote.log",
         "config.remote.storage.enable",
         "config.retention",

@@ -233,3 +233,28 @@ fn a_deleted_application_honours_other_annotations_than_a_prune() {
         assert_plan(&compare(&old, &new, &Manifests::default(), options), &[class]);
     }
 }
+
+#[test]
+fn the_bucket_transport_is_disruptive_however_a_topic_gets_it() {
+    const TRANSPORT: &str = "spec/config/ottla.transport";
+    let racks = with_backup().set("main", "spec/rack", "{topologyKey: zone}");
+    let old = racks.set("main", "spec/bucketTransport", "{}");
+    racks.expect(&old, &["disruptive …bucket transport changed", "disruptive …bucket transport changed"]);
+
+    let switched = old.set("orders", TRANSPORT, "bucket");
+    old.expect(&switched, &["disruptive topic orders …direct (default) -> bucket: acknowledgements wait"]);
+    switched.expect(&old, &["safe"]);
+
+    let direct = old.set("main", TRANSPORT, "direct");
+    direct.expect(
+        &old.set("main", TRANSPORT, "bucket"),
+        &["disruptive cluster …every topic without", "disruptive topic orders", "disruptive topic payments"],
+    );
+}
+
+#[test]
+fn the_zones_of_clients_and_leaders_restart_nothing() {
+    let old = shop().set("main", "spec/rack", "{topologyKey: zone}");
+    old.expect(&old.set("main", "spec/rack/clientZones", "{}"), &["safe …rack.clientZones is added"]);
+    old.expect(&old.set("orders", "spec/config/ottla.leader.zone", "a"), &["safe …the leaders move"]);
+}

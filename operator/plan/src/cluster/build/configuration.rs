@@ -3,12 +3,13 @@
 //! A running broker has the configuration that its pod was created with. If a desired value differs and the key is
 //! dynamic, it is set as a cluster-wide default, which overrides the file. Once every file has the value, the default is
 //! removed. The operator owns these defaults, and removes any that the spec does not have, unless a restore
-//! has brought them back. The topic policies are planned separately.
+//! has brought them back. The topic policies and a table of clients' zones are planned separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use api::{LogLevel, RemoteStorage};
+use model::zones::CLIENT_ZONES_KEY;
 use render::NodeSpec;
 
 use crate::cluster::live::configuration::{
@@ -37,6 +38,11 @@ impl fmt::Display for ConfigChange {
         if self.key == policies::CONFIG_KEY {
             let verb = if self.value.is_some() { "set from spec.topicPolicies" } else { "removed" };
             return write!(f, "the topic policies are {verb}");
+        }
+
+        if self.key == CLIENT_ZONES_KEY {
+            let verb = if self.value.is_some() { "updated" } else { "removed" };
+            return write!(f, "the subnets of the clients' zones are {verb}");
         }
 
         let value = self.value.as_deref().unwrap_or("the value that the brokers started with");
@@ -71,6 +77,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
     let keys: BTreeSet<&String> = defaults.keys().chain(configs.defaults.keys()).collect();
     keys.into_iter()
         .filter(|key| *key != policies::CONFIG_KEY)
+        .filter(|key| *key != CLIENT_ZONES_KEY || !cluster.spec.detects_client_zones())
         .filter(|key| defaults.get(*key) != configs.defaults.get(*key))
         // Keep the throttles of a reassignment in progress.
         .filter(|key| defaults.contains_key(*key) || !THROTTLES.iter().any(|end| key.ends_with(end)))

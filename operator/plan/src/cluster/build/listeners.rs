@@ -190,7 +190,7 @@ pub fn clients_ca(facts: &Facts) -> Option<CertifiedKey> {
     stored_ca(facts, CaRole::Clients).map(|ca| ca.signer().clone())
 }
 
-/// Whether something can become due without a watch event: Secrets, signing keys and ACLs are not watched, and a CA's
+/// Whether something can become due without a watch event: Secrets, Nodes, signing keys and ACLs are not watched, and a CA's
 /// replacement follows the clock.
 pub fn needs_polling(facts: &Facts) -> bool {
     let has_source = |listener: &Listener| {
@@ -203,6 +203,7 @@ pub fn needs_polling(facts: &Facts) -> bool {
         || CaRole::ALL.iter().any(|role| role.import(&facts.cluster).is_some())
         || secret_backup::key_id(facts).is_some()
         || exposure::needs_polling(facts)
+        || facts.cluster.spec.detects_client_zones()
         || ca_statuses(facts).iter().any(|ca| ca.next_step.is_some())
 }
 

@@ -53,6 +53,8 @@ pub enum RestartReason {
     Durability,
     /// The bucket, or how the brokers log in to it.
     RemoteStorage,
+    /// `spec.bucketTransport`.
+    BucketTransport,
     /// A correction of an unfinished restore, or its takeover.
     Restore,
     /// A key that the broker reads only when it starts, or that is removed.
@@ -91,6 +93,7 @@ impl fmt::Display for RestartReason {
             RestartReason::DelegationTokens => f.write_str("delegation tokens"),
             RestartReason::Configuration { key } => write!(f, "config {key}"),
             RestartReason::RemoteStorage => f.write_str("remote storage"),
+            RestartReason::BucketTransport => f.write_str("bucket transport"),
             RestartReason::Audit => f.write_str("audit log"),
             RestartReason::Durability => f.write_str("durability"),
             RestartReason::Restore => f.write_str("restore"),
@@ -226,6 +229,7 @@ fn node_changes(facts: &Facts, running: &NodeSpec, desired: &NodeSpec) -> Vec<Re
         (RestartReason::Audit, running.audit != desired.audit),
         (RestartReason::Durability, running.fsync != desired.fsync),
         (RestartReason::RemoteStorage, running.remote != desired.remote),
+        (RestartReason::BucketTransport, running.transport != desired.transport),
         (RestartReason::Restore, restore::needs_restart(facts, running, desired)),
         (RestartReason::Pools, running.roles != desired.roles || has_other_replication_factor),
         (RestartReason::Rack, running.rack != desired.rack),

@@ -13,8 +13,13 @@ use crate::cluster::Facts;
 use crate::rules::recovery::overriding_key;
 
 /// The keys whose values follow from other fields of the spec.
-const DERIVED_KEYS: [&str; 4] =
-    [LogLevel::KEY, api::RemoteStorage::RETENTION_HOLD_KEY, MIN_ISR, crate::rules::policies::CONFIG_KEY];
+const DERIVED_KEYS: [&str; 5] = [
+    LogLevel::KEY,
+    api::RemoteStorage::RETENTION_HOLD_KEY,
+    MIN_ISR,
+    crate::rules::policies::CONFIG_KEY,
+    model::zones::CLIENT_ZONES_KEY,
+];
 
 /// For `status.restore.inheritedConfig`; `None` until a broker has reported its defaults after the restore.
 pub(in crate::cluster) fn keys(facts: &Facts) -> Option<Vec<String>> {

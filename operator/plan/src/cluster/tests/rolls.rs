@@ -113,7 +113,7 @@ fn a_pod_that_fails_after_its_restart_stops_the_roll_until_it_is_fixed() {
 #[test]
 fn fifty_brokers_in_five_racks_restart_in_some_ten_steps() {
     let mut cluster = demo();
-    cluster.spec.rack = Some(api::Rack { topology_key: "zone".to_owned() });
+    cluster.spec.rack = Some(api::Rack { topology_key: "zone".to_owned(), client_zones: None });
     cluster.spec.pools[0].roles = vec![api::Role::Broker];
     cluster.spec.pools[0].replicas = 50;
 

@@ -10,7 +10,7 @@ use crate::Reason;
 use crate::cluster::live::configuration::{
     PLUGIN_PREFIXES, has_prefix, ignores_log_level, knows_retention_hold, running_spec,
 };
-use crate::cluster::live::{image, pods};
+use crate::cluster::live::{client_zones, image, pods};
 use crate::cluster::names::{Names, broker_pools, node_ids};
 use crate::cluster::{Concern, Facts, Problem};
 
@@ -19,11 +19,14 @@ pub(in crate::cluster) fn image_too_old(facts: &Facts) -> Option<Problem> {
     let spec = &facts.cluster.spec;
     let configs = facts.configs.as_ref()?;
     let has_bucket = configs.known_keys.contains_key("ottla.remote.url");
+    let has_client_zones = spec.rack.as_ref().is_some_and(|rack| rack.client_zones.is_some());
 
     let field = if spec.log_level.is_some() && ignores_log_level(configs) {
         "spec.logLevel"
     } else if spec.retention_hold_ms().is_some() && has_bucket && !knows_retention_hold(configs) {
         "spec.remoteStorage.retentionHoldSeconds"
+    } else if has_client_zones && client_zones::is_unsupported(configs) {
+        "spec.rack.clientZones"
     } else {
         return None;
     };
@@ -42,8 +45,9 @@ pub(in crate::cluster) fn image_too_old(facts: &Facts) -> Option<Problem> {
 /// because the key is unknown or the value has the wrong type.
 pub(in crate::cluster) fn refused(facts: &Facts) -> BTreeMap<String, String> {
     let mut refused = facts.refused_configs.clone();
-    // No pod starts with the policies, so their refusal must not hold up a restart.
+    // No pod starts with the policies or the zones, so their refusal must not hold up a restart.
     refused.remove(crate::rules::policies::CONFIG_KEY);
+    refused.remove(model::zones::CLIENT_ZONES_KEY);
 
     let Some(configs) = &facts.configs else {
         refused.extend(known_keys::refused(facts));

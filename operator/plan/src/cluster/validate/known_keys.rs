@@ -36,7 +36,8 @@ pub fn unknown_key_error(key: &str) -> Option<String> {
 pub(in crate::cluster) fn unreported(facts: &Facts, key: &str) -> Option<ConfigType> {
     let is_own = key.starts_with("ottla.") && facts.image() == facts.operator_image;
     let is_of_bucket = key.starts_with("ottla.remote.") && facts.cluster.spec.remote_storage.is_some();
-    kind(key).filter(|_| is_own || is_of_bucket)
+    let is_of_transport = key.starts_with("ottla.transport") && facts.cluster.spec.bucket_transport.is_some();
+    kind(key).filter(|_| is_own || is_of_bucket || is_of_transport)
 }
 
 /// The type of a key, which may have the prefixes of a listener and of a SASL mechanism; `None` for an unknown key.

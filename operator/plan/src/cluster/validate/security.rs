@@ -6,7 +6,7 @@ use render::{NodeSecurity, RELOAD_ADDRESSES_KEY, TokenKey};
 
 use crate::Reason;
 use crate::cluster::live::listeners::{self, Files};
-use crate::cluster::live::{image, pods, service_accounts};
+use crate::cluster::live::{client_zones, image, pods, service_accounts};
 use crate::cluster::names::{Names, broker_pools, node_ids};
 use crate::cluster::{BrokerConfigs, Concern, Facts, Problem};
 use crate::objects::object::{PodExt, termination_messages};
@@ -25,7 +25,13 @@ struct Feature {
 const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
 /// A key of Kafka 4.4, which brokers report from 0.4.0 on.
 const KNOWN_SINCE_0_4: &str = "errors.deadletterqueue.topic.name.prefix";
-const FEATURES: [Feature; 14] = [
+const FEATURES: [Feature; 15] = [
+    Feature {
+        name: "spec.bucketTransport",
+        is_used: |spec| spec.bucket_transport.is_some(),
+        is_supported: |configs| !client_zones::is_unsupported(configs),
+        refusal: Some(["node spec version 9", "is newer than"]),
+    },
     Feature {
         name: "listeners with the authentication service-account",
         is_used: KafkaClusterSpec::accepts_service_accounts,

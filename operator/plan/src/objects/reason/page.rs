@@ -39,6 +39,8 @@ whose retention is held. |
 brokers' Secret has the API server's present keys. |
 | `ServiceAccountsRestricted` | clusters | Present with a listener for ServiceAccounts once its ACLs are known; `True` \
 when they are enforced and none allows anything to `User:*`. |
+| `ClientZonesReady` | clusters | Present with `rack.clientZones` or `bucketTransport`, unless the cluster is stopped; \
+`True` when the brokers have the subnets that follow from the present Nodes. It does not affect `Ready`. |
 | `KeytabsComplete` | clusters | Present with a Kerberos listener; `True` when its keytab has a key for \
 every advertised host. |
 | `SchemaRegistryReady` | clusters | Present while the schema registry is enabled; `True` when all its pods \

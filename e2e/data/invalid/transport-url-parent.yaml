@@ -1,0 +1,12 @@
+# refused: spec.bucketTransport.url: use s3://BUCKET/PREFIX
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaCluster
+metadata: {name: demo}
+spec:
+  bucketTransport: {url: "s3://packs/.."}
+  rack: {topologyKey: zone}
+  remoteStorage: {url: "s3://records", credentials: {secretName: keys}}
+  pools:
+  - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
+  listeners:
+  - {name: internal, port: 9092, type: internal}
