@@ -111,6 +111,9 @@ impl LocalCluster {
         for bucket in specs.iter_mut().filter_map(|spec| spec.remote.as_mut()) {
             remote::localize(bucket, &data_dir)?;
         }
+        for transport in specs.iter_mut().filter_map(|spec| spec.transport.as_mut()) {
+            remote::localize_transport(transport, &data_dir)?;
+        }
 
         let ports = Ports::take(&resources, options.free_ports, held)?;
         let registry_port = registry::take_port(&resources, options.free_ports, held)?;
@@ -158,6 +161,7 @@ impl LocalCluster {
             spec.config.insert(render::AUDIT_FILE_KEY.to_owned(), audit_file.display().to_string());
 
             let facts = facts(*id, &dir, &ports, &controllers, &security, &network).map_err(render_error)?;
+            let facts = LocalFacts { rack: spec.rack.as_ref().map(|_| zone(*id).to_owned()), ..facts };
             let text =
                 render::server_properties(spec, &facts).map_err(|error| render_error(error.to_string()))?;
             let properties = dir.write_properties(&text)?;
@@ -447,8 +451,8 @@ impl LocalCluster {
     }
 }
 
-/// The spec of a pool's nodes, with `spec.logLevel` and the time of retention holds in their files, and the local key
-/// for ServiceAccounts.
+/// The spec of a pool's nodes, with `spec.logLevel`, the time of retention holds and the zones of clients in their
+/// files, and the local key for ServiceAccounts.
 fn node_spec(cluster: &api::KafkaCluster, pool: &api::Pool) -> NodeSpec {
     let mut spec = NodeSpec::for_pool(cluster, pool);
     if let Some(level) = cluster.spec.log_level {
@@ -458,6 +462,15 @@ fn node_spec(cluster: &api::KafkaCluster, pool: &api::Pool) -> NodeSpec {
     if let Some(hold_ms) = cluster.spec.retention_hold_ms() {
         spec.config.insert(api::RemoteStorage::RETENTION_HOLD_KEY.to_owned(), hold_ms.to_string());
     }
+    if cluster.spec.detects_client_zones() {
+        // There are no Nodes, so the table may be empty. A client then names its zone in its client id.
+        spec.config.insert(
+            model::zones::CLIENT_ZONES_KEY.to_owned(),
+            cluster.spec.declared_client_zones().to_string(),
+        );
+        let selector = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+        spec.config.entry("replica.selector.class".to_owned()).or_insert_with(|| selector.to_owned());
+    }
 
     for listener in spec.security.listeners.values_mut() {
         if let Some(service_accounts) = &mut listener.service_accounts {
@@ -465,6 +478,11 @@ fn node_spec(cluster: &api::KafkaCluster, pool: &api::Pool) -> NodeSpec {
         }
     }
     spec
+}
+
+/// The rack of a broker in a cluster with `spec.rack`. All nodes are on one machine, so the zones are only names.
+fn zone(id: NodeId) -> &'static str {
+    ["zone-a", "zone-b", "zone-c"][id.0.unsigned_abs() as usize % 3]
 }
 
 /// Formats a node's volume, with the initial voters if it is one of them. For a volume that is already formatted, checks
@@ -522,7 +540,6 @@ fn facts(
         controllers: controllers.to_vec(),
         token_key: security.token_key.clone(),
         reloads_addresses: false,
-        // All nodes are on one machine, and fail together.
         rack: None,
         http: Some(Address::new(HOST, ports.http)),
     })
@@ -553,6 +570,15 @@ fn client(env: &Machine, bootstrap: &str, limit: Duration) -> Result<Client<Mach
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_example_with_zones_has_three_racks_and_follower_reads() {
+        let resources = Resources::parse("zones.yaml", include_str!("../../../examples/zones.yaml")).unwrap();
+        let spec = node_spec(&resources.cluster, &resources.cluster.spec.pools[0]);
+
+        assert!(spec.transport.is_some() && spec.config["replica.selector.class"].contains("RackAware"));
+        assert_eq!([0, 1, 2, 3].map(|id| zone(NodeId(id))), ["zone-a", "zone-b", "zone-c", "zone-a"]);
+    }
 
     #[test]
     fn a_brokers_last_log_line_identifies_the_rejected_key() {

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
-use api::{FileError, KafkaCluster, Place, RemoteStorage};
+use api::{BucketTransport, FileError, KafkaCluster, Place, RemoteStorage};
 use client::{Client, RemoteSelection};
 use env::{Env, machine::Machine};
 use plan::rules::tiering::Tiering;
@@ -140,6 +140,15 @@ pub(crate) fn localize(remote: &mut NodeRemote, data_dir: &DataDir) -> Result<()
             fs::create_dir_all(&dir).map_err(|error| failed("create", &dir, &error))?;
         }
         remote.storage.url = format!("file://{}", dir.display());
+    }
+    Ok(())
+}
+
+/// Creates the transport's own directory, if it has one, and gives a node its path.
+pub(crate) fn localize_transport(transport: &mut BucketTransport, data_dir: &DataDir) -> Result<(), UpError> {
+    if let Some(dir) = transport.directory().map(|dir| data_dir.path().join(BUCKETS_DIR).join(dir)) {
+        fs::create_dir_all(&dir).map_err(|error| failed("create", &dir, &error))?;
+        transport.url = Some(format!("file://{}", dir.display()));
     }
     Ok(())
 }

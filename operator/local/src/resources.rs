@@ -384,7 +384,7 @@ impl Resources {
         }
 
         if self.cluster.spec.rack.is_some() {
-            fields.push("spec.rack".to_owned());
+            fields.push("spec.rack.topologyKey".to_owned());
         }
         if self.cluster.spec.deletion_policy == DeletionPolicy::Delete {
             fields.push("spec.deletionPolicy".to_owned());

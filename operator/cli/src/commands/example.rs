@@ -38,6 +38,8 @@ pub enum Manifest {
     Tiered,
     /// A continuous backup into a directory
     Backup,
+    /// Three zones that replicate through a bucket
+    Zones,
     /// One broker with a schema registry
     SchemaRegistry,
     /// A schema registry, and two schemas of which one uses the other
@@ -73,6 +75,7 @@ impl Manifest {
             Manifest::Kerberos => include_str!("../../../../examples/kerberos.yaml"),
             Manifest::Tiered => include_str!("../../../../examples/tiered.yaml"),
             Manifest::Backup => include_str!("../../../../examples/backup.yaml"),
+            Manifest::Zones => include_str!("../../../../examples/zones.yaml"),
             Manifest::SchemaRegistry => include_str!("../../../../examples/schema-registry.yaml"),
             Manifest::Schemas => include_str!("../../../../examples/schemas.yaml"),
             Manifest::Queue => include_str!("../../../../examples/queue.yaml"),

@@ -41,7 +41,7 @@ fn a_cluster_and_its_topics() {
     for field in [
         "spec.pools[0].storage.class",
         "spec.pools[0].resources",
-        "spec.rack",
+        "spec.rack.topologyKey",
         "spec.deletionPolicy",
         "spec.adopt of topic orders",
     ] {
