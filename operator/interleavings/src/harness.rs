@@ -71,6 +71,7 @@ impl Harness {
         Arc::new(Self {
             injects_faults: AtomicBool::new(false),
             checks_invariants: false,
+            rack_count: AtomicI32::new(3),
             ..Self::from_seed(seed)
         })
     }

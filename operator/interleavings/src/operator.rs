@@ -18,11 +18,11 @@ use serde_json::{Value, json};
 use tokio::sync::{Notify, oneshot};
 
 use crate::api_server::{ApiResult, CONFLICT, GONE, NAMESPACE, NOT_FOUND};
-use crate::call::{Call, LEASE, Verb};
+use crate::call::{Call, LEASE, STATEFUL_SET, Verb};
 use crate::desired::RACK_LABEL;
 use crate::harness::Harness;
 use crate::invariants;
-use crate::object::{has_label, ordinal};
+use crate::object::{has_label, ordinal, ordinals};
 
 type Response = hyper::Response<StreamBody<BoxStream<'static, Result<Frame<Bytes>, Infallible>>>>;
 
@@ -132,10 +132,8 @@ impl Connection {
             // The operator may read its namespace and nodes, and is not allowed to create events.
             return Ok(unary_response(match head.uri.path().rsplit_once('/') {
                 Some(("/api/v1/namespaces", NAMESPACE)) => Ok(Arc::new(self.namespace())),
-                Some(("/api/v1/nodes", node)) => {
-                    let rack = ordinal(node) % self.harness.rack_count.load(Ordering::Relaxed);
-                    Ok(Arc::new(json!({"metadata": {"labels": {RACK_LABEL: rack.to_string()}}})))
-                }
+                Some(("/api/v1/nodes", node)) => Ok(Arc::new(self.node(ordinal(node)))),
+                Some(("/api/v1", "nodes")) => Ok(Arc::new(self.nodes())),
                 _ => Err(403),
             }));
         };
@@ -155,6 +153,21 @@ impl Connection {
         let connection = Arc::clone(&self);
         self.harness.env.spawn("call", async move { drop(sender.send(connection.deliver(call).await)) });
         Ok(unary_response(result.await.expect("the API server never stops")))
+    }
+
+    fn node(&self, ordinal: i32) -> Value {
+        let rack = ordinal % self.harness.rack_count.load(Ordering::Relaxed);
+        json!({
+            "metadata": {"labels": {RACK_LABEL: rack.to_string()}},
+            "spec": {"podCIDRs": [format!("172.16.{ordinal}.0/24")]},
+        })
+    }
+
+    /// A Node for each pod that should exist, as an autoscaler would provide.
+    fn nodes(&self) -> Value {
+        let sets = self.harness.all(STATEFUL_SET);
+        let nodes = sets.iter().flat_map(|set| ordinals(set)).map(|ordinal| self.node(ordinal));
+        json!({"metadata": {}, "items": nodes.collect::<Value>()})
     }
 
     fn namespace(&self) -> Value {

@@ -62,6 +62,12 @@ pub async fn run(harness: Arc<Harness>, object: Arc<Value>, log_dirs: Vec<String
         remote.bucket = Arc::new(harness.store(&desired.storage.url));
         scale::shorten_intervals(remote);
     }
+    if let Some((transport, desired)) = config.transport.as_mut().zip(spec.transport.as_ref()) {
+        let url = desired.url.as_ref().or(spec.remote.as_ref().map(|remote| &remote.storage.url));
+        transport.bucket = Arc::new(harness.store(url.expect("a valid spec has a bucket")));
+        // The applications write a few bytes at a time.
+        transport.pack_bytes_min = 1;
+    }
     let is_broker = spec.roles.contains(&NodeRole::Broker);
     let pod = Arc::new(Pod { harness: Arc::clone(&harness), object, placement, config, is_broker, address });
     harness.pause(100..2000).await;

@@ -7,6 +7,7 @@ mod reassignments;
 mod retention;
 mod stalls;
 mod voters;
+mod zones;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

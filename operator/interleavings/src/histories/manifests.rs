@@ -8,6 +8,7 @@ use super::ledger::{Choice, Key, Millis, TopicManifest};
 use super::scale;
 use super::site::{Site, TOPICS, TopicAt};
 use crate::call::{CLUSTER, Kind, LINK, TOPIC, USER};
+use crate::desired::RACK_LABEL;
 use crate::object::{fields, is_terminating, list, name, text};
 
 pub const DEFAULT_RETENTION: &str = "log.retention.ms";
@@ -15,6 +16,8 @@ pub const EXCLUDED_TOPICS: &str = "ottla.remote.backup.exclude.topics";
 /// The annotation whose new value asks for a new password.
 pub const NEW_PASSWORD: &str = "ottla.dev/renew-credentials";
 pub const BUCKET_URL: &str = "s3://records/main";
+/// The transport's own bucket.
+pub const PACKS_URL: &str = "s3://packs/main";
 /// The Secret with the bucket's credentials, which is not in Git.
 pub const BUCKET_SECRET: &str = "bucket";
 /// The Secret of `secretBackupKey`, and its key in base64.
@@ -64,7 +67,7 @@ pub fn patched(mut manifest: Value, patch: &Value) -> Value {
     manifest
 }
 
-/// The standby has no bucket.
+/// The standby has no bucket. Several brokers are in different zones, and have the bucket transport.
 pub fn cluster(site: Site, broker_count: i32, default_retention: Millis) -> Value {
     let pool = json!({
         "name": "nodes",
@@ -89,7 +92,12 @@ pub fn cluster(site: Site, broker_count: i32, default_retention: Millis) -> Valu
         "restore": {"ifBackupExists": true},
         "config": scale::backup_config(),
     });
-    manifest(CLUSTER, site.name(), patched(spec, &backup))
+    let mut spec = patched(spec, &backup);
+    if broker_count > 1 {
+        spec["rack"] = json!({"topologyKey": RACK_LABEL});
+        spec["bucketTransport"] = json!({});
+    }
+    manifest(CLUSTER, site.name(), spec)
 }
 
 /// The patch that makes the main cluster's backup keep the users' passwords.

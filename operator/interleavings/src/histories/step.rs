@@ -9,6 +9,7 @@
 
 use std::collections::BTreeSet;
 
+use model::zones::TRANSPORT_KEY;
 use serde_json::{Value, json};
 use sim::Rng;
 
@@ -174,6 +175,7 @@ struct Draw {
     rng: Rng,
     topics: Vec<&'static str>,
     has_standby: bool,
+    has_zones: bool,
 }
 
 /// A kind of step: its theme, its usual weight, and how its arguments are drawn.
@@ -264,9 +266,28 @@ const KINDS: &[Kind] = &[
     (Theme::Surroundings, 2, |draw| Action::CrashOperator { duration: draw.duration() }),
 ];
 
+/// The further steps of a cluster with several zones, whatever the themes.
+const TRANSPORT_KINDS: &[fn(&mut Draw) -> Action] = &[
+    |draw| {
+        let topic = Resource::Topic(TopicAt::new(Site::Main, draw.topic()));
+        Action::Patch(topic, json!({"spec": {"config": {TRANSPORT_KEY: draw.transport()}}}))
+    },
+    |draw| {
+        let config = (TRANSPORT_KEY.to_owned(), draw.transport().map(str::to_owned));
+        Action::AlterConfigs(TopicAt::new(Site::Main, draw.topic()), vec![config])
+    },
+    |draw| {
+        let transport =
+            draw.choose(&[Value::Null, json!({"url": null}), json!({"url": manifests::PACKS_URL})]);
+        Action::Patch(Resource::Cluster(Site::Main), json!({"spec": {"bucketTransport": transport}}))
+    },
+];
+/// One in this many steps of such a cluster is of those kinds.
+const TRANSPORT_ONE_IN: u64 = 8;
+
 impl History {
     pub fn draw(seed: u64) -> Self {
-        let mut draw = Draw { rng: Rng::new(seed), topics: Vec::new(), has_standby: false };
+        let mut draw = Draw { rng: Rng::new(seed), topics: Vec::new(), has_standby: false, has_zones: false };
         let setup = draw.setup();
 
         // A kind stands here as many times as its weight.
@@ -277,7 +298,8 @@ impl History {
         }
 
         let step = |_| {
-            let action = draw.choose(&kinds)(&mut draw);
+            let is_transport = draw.has_zones && draw.rng.one_in(TRANSPORT_ONE_IN);
+            let action = draw.choose(if is_transport { TRANSPORT_KINDS } else { &kinds })(&mut draw);
             Step { action, pause: draw.choose(&[1, 1, 3, 8, 8, 20, 20, 70]) * SECOND }
         };
         Self { steps: (0..DRAWN_COUNT).map(step).collect(), setup }
@@ -297,6 +319,7 @@ impl Draw {
         self.has_standby = themes.contains(&Theme::Links);
         self.topics = TOPICS[..self.choose(&[1, 1, 2, 3])].to_vec();
         let has_replicas = themes.contains(&Theme::Disasters) && self.rng.one_in(4);
+        self.has_zones = has_replicas;
         Setup {
             themes,
             broker_count: if has_replicas { 3 } else { 1 },
@@ -378,9 +401,16 @@ impl Draw {
         ]) {
             config[Key::Retention.name()] = json!(retention);
         }
+        if self.has_zones {
+            config[TRANSPORT_KEY] = json!("bucket");
+        }
 
         let policy = self.choose(&["Delete", "Delete", "Retain"]);
         json!({"partitions": self.choose(&[1, 2]), "config": config, "deletionPolicy": policy})
+    }
+
+    fn transport(&mut self) -> Option<&'static str> {
+        self.choose(&[None, Some("direct"), Some("bucket"), Some("bucket")])
     }
 
     /// A merge patch of a topic's configs.

@@ -13,7 +13,7 @@ use crate::harness::Harness;
 use crate::object::{is_ready, name, ordinal, text};
 use crate::run::{client, settle, with_operator};
 
-fn in_racks(count: i32, rack_count: i32) -> impl FnOnce(&Harness, &mut DesiredSpec) {
+pub(super) fn in_racks(count: i32, rack_count: i32) -> impl FnOnce(&Harness, &mut DesiredSpec) {
     move |harness, desired| {
         harness.rack_count.store(rack_count, Ordering::Relaxed);
         desired.more_brokers = count;
