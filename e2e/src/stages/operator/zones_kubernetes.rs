@@ -28,6 +28,7 @@ const CROSSINGS_MAX: f64 = 0.72;
 pub fn run(context: &Context) -> Result<Tally> {
     runner::in_lab(context, Version::selected()?, |lab, checks| {
         installs(lab)?;
+        lab.install(&["--set", "readNodes=true"])?;
         let minio = start_minio(lab)?;
         checks.check(
             "one field and one topic config are enough",
