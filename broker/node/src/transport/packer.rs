@@ -14,6 +14,11 @@ const BATCH_COUNT_MAX: usize = 10_000;
 /// The recent traffic counts for up to this many of the smallest packs, which bridges the pauses of waiting producers.
 const RECENT_PACK_COUNT_MAX: usize = 4;
 
+/// After this many packs in a row that were too small to be written, requests stop waiting for [`SMALL_PACK_PAUSE`]. The
+/// rate alone cannot show that: a producer that waits has only a few batches in flight, however fast it is.
+const SMALL_PACK_COUNT_MAX: u32 = 3;
+const SMALL_PACK_PAUSE: Duration = Duration::from_secs(10);
+
 /// One batch of a pack.
 pub(super) struct PackEntry {
     pub(super) records: Bytes,
@@ -47,6 +52,9 @@ pub(super) struct Packer {
     /// The bytes that were offered lately. They leak away at half the rate that fills the smallest pack in each window.
     recent_bytes: usize,
     last_offer: Instant,
+    /// How many of the latest packs were too small.
+    small_pack_count: u32,
+    paused_until: Instant,
 }
 
 impl Packer {
@@ -61,6 +69,8 @@ impl Packer {
             next_closing: Instant::default(),
             recent_bytes: 0,
             last_offer: Instant::default(),
+            small_pack_count: 0,
+            paused_until: Instant::default(),
         }
     }
 
@@ -73,7 +83,9 @@ impl Packer {
 
         let recent_bytes = self.recent_bytes.saturating_sub(leaked_bytes) + size_bytes;
         self.recent_bytes = recent_bytes.min(self.pack_bytes_min * RECENT_PACK_COUNT_MAX);
-        self.recent_bytes >= self.pack_bytes_min
+
+        let pays_alone = size_bytes >= self.pack_bytes_min;
+        pays_alone || self.recent_bytes >= self.pack_bytes_min && now >= self.paused_until
     }
 
     /// Adds the batches of one request.
@@ -103,6 +115,13 @@ impl Packer {
     }
 
     fn take(&mut self, now: Instant) -> Vec<PackEntry> {
+        self.small_pack_count =
+            if self.open_bytes < self.pack_bytes_min { self.small_pack_count + 1 } else { 0 };
+        if self.small_pack_count == SMALL_PACK_COUNT_MAX {
+            self.small_pack_count = 0;
+            self.paused_until = now + SMALL_PACK_PAUSE;
+        }
+
         self.number += 1;
         self.next_closing = now + self.window;
         self.open_bytes = 0;

@@ -250,6 +250,21 @@ fn what_does_not_fit_into_the_pool_travels_directly() {
 }
 
 #[test]
+fn requests_stop_waiting_for_packs_that_stay_too_small() {
+    // The rate is enough for a pack, but the producer has only one batch in flight.
+    let need_two_batches =
+        |_, config: &mut NodeConfig| config.transport.as_mut().unwrap().pack_bytes_min = 80_000;
+    with_zones(need_two_batches, async |zones| {
+        let connection = zones.connection().await;
+        let began = zones.world.now();
+        for _ in 0..50 {
+            offset_of(&connection.request_at(&zones.request(&[7; 60_000]), VERSION, SECOND).await.unwrap());
+        }
+        assert!(zones.world.now().saturating_since(began) < 2 * SECOND);
+    });
+}
+
+#[test]
 fn forgotten_packs_are_deleted() {
     with_zones(unchanged, async |zones| {
         let hour = zones.client.env().wall_clock().0 / 3_600_000;
