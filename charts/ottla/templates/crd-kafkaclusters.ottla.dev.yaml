@@ -174,6 +174,24 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              bucketTransport:
+                description: |-
+                  `{}` lets topics with `ottla.transport: bucket` replicate between zones through a bucket. It needs `rack` and
+                  `remoteStorage`, and implies `rack.clientZones`. A change triggers a rolling restart of the brokers.
+                properties:
+                  url:
+                    description: |-
+                      Another bucket in the store of `remoteStorage`, with the same credentials. Use one without versioning or soft
+                      deletion. Defaults to `remoteStorage.url`.
+                    maxLength: 512
+                    minLength: 1
+                    type: string
+                type: object
+                x-kubernetes-validations:
+                - fieldPath: .url
+                  message: use s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or azure://CONTAINER/PREFIX, with letters, digits, '.', '_' and '-'; under 'ottla up' also file:NAME or file:///DIRECTORY
+                  reason: FieldValueForbidden
+                  rule: "!has(self.url) || self.url.matches('^(s3|gs|azure):/(/[A-Za-z0-9_][A-Za-z0-9._-]*)+/?$') || self.url.matches('^file:([A-Za-z0-9_][A-Za-z0-9._-]*$|///[^/])')"
               certificateAuthorities:
                 description: Settings of the CAs that the operator creates or imports for listeners and client certificates.
                 properties:
@@ -2097,6 +2115,45 @@ spec:
                   Enables rack awareness: sets each broker's `broker.rack` from a label of its Kubernetes node, and
                   spreads the pods across those failure domains.
                 properties:
+                  clientZones:
+                    description: |-
+                      `{}` makes consumers read from a replica in their own zone, without `client.rack`. The operator derives the
+                      zones' subnets from the Nodes. A change restarts no pod.
+                    properties:
+                      subnets:
+                        description: Subnets whose zones are known. They take precedence over what the Nodes show.
+                        items:
+                          description: A subnet of clients.
+                          properties:
+                            cidr:
+                              description: The addresses, such as `10.0.16.0/20`.
+                              maxLength: 43
+                              minLength: 1
+                              type: string
+                            zone:
+                              description: "The zone: a value of the label `topologyKey`."
+                              maxLength: 63
+                              minLength: 1
+                              type: string
+                          required:
+                          - cidr
+                          - zone
+                          type: object
+                          x-kubernetes-validations:
+                          - fieldPath: .cidr
+                            message: use an address and a prefix length, such as 10.0.16.0/20 or 2001:db8::/64
+                            reason: FieldValueForbidden
+                            rule: isCIDR(self.cidr)
+                          - fieldPath: .zone
+                            message: use a value of the label spec.rack.topologyKey, such as eu-west-1a
+                            reason: FieldValueForbidden
+                            rule: self.zone.matches('^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$')
+                        maxItems: 256
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - cidr
+                        x-kubernetes-list-type: map
+                    type: object
                   topologyKey:
                     description: |-
                       Key of the Kubernetes node label that identifies the failure domain, for example
@@ -3242,6 +3299,18 @@ spec:
               message: "an entry names a listener that the cluster does not have: use a name from spec.listeners"
               reason: FieldValueForbidden
               rule: "!has(self.bootstrapServices) || self.bootstrapServices.all(service, !has(service.listener) || self.listeners.exists(listener, listener.name == service.listener))"
+            - fieldPath: .bucketTransport
+              message: "the brokers need zones: set spec.rack, such as {topologyKey: topology.kubernetes.io/zone}"
+              reason: FieldValueForbidden
+              rule: "!has(self.bucketTransport) || has(self.rack)"
+            - fieldPath: .bucketTransport
+              message: "the brokers need a store and its credentials: set spec.remoteStorage"
+              reason: FieldValueForbidden
+              rule: "!has(self.bucketTransport) || has(self.remoteStorage)"
+            - fieldPath: .bucketTransport.url
+              message: use another bucket with the scheme of spec.remoteStorage.url, or remove this field to share that bucket
+              reason: FieldValueForbidden
+              rule: "!has(self.bucketTransport) || !has(self.bucketTransport.url) || !has(self.remoteStorage) || self.bucketTransport.url != self.remoteStorage.url && self.bucketTransport.url.startsWith('s3:') == self.remoteStorage.url.startsWith('s3:') && self.bucketTransport.url.startsWith('gs:') == self.remoteStorage.url.startsWith('gs:') && self.bucketTransport.url.startsWith('azure:') == self.remoteStorage.url.startsWith('azure:')"
           status:
             default: {}
             description: Observed state of a `KafkaCluster`.

@@ -21,6 +21,7 @@ pub(super) const NODE: &[&str] = &[
     "coordinators",
     "shares",
     "backup",
+    "transport",
     "network",
     "handlers",
     "lifecycle",
