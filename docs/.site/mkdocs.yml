@@ -156,6 +156,7 @@ nav:
       - concepts/tiered-storage.md
       - concepts/backup.md
       - concepts/restore.md
+      - concepts/zones.md
       - concepts/mirroring.md
   - Reference:
     - Resource fields: reference/resources.md
