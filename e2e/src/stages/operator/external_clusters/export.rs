@@ -34,6 +34,7 @@ pub(super) fn round_trip(external: &mut ExternalCluster<'_>) -> Result<()> {
         "oku/old-app-069d8451",
         "oku/cn-till-dd3d0502",
         "oku/cn-till-o-shop-608ceda0",
+        "oku/group-auditors-5a1ff994",
     ];
     if external.kafka.version == Version::Oracle {
         external.admin("configs set group Idle_Group consumer.session.timeout.ms=50000")?;
@@ -56,7 +57,6 @@ pub(super) fn round_trip(external: &mut ExternalCluster<'_>) -> Result<()> {
             &exported,
             &[
                 "User:*",
-                "Group:auditors",
                 "user=<default>",
                 "client-id=batch",
                 "request_percentage=12.5",
