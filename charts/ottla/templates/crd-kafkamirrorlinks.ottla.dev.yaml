@@ -263,6 +263,28 @@ spec:
                   authentication:
                     description: "With `bootstrapServers`: how the workers authenticate."
                     properties:
+                      accessKeyId:
+                        description: "For `aws-iam`: the ID of an access key. A pod's own AWS identity is never used."
+                        properties:
+                          key:
+                            description: Key in the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        - key
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .name
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
+                          reason: FieldValueForbidden
+                          rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       certificate:
                         description: "For `tls`: the client certificate with its chain, in PEM."
                         properties:
@@ -368,6 +390,38 @@ spec:
                         maxLength: 1024
                         minLength: 1
                         type: string
+                      region:
+                        description: "For `aws-iam`: the brokers' region, such as `eu-west-1`. Defaults to the one in their host names."
+                        maxLength: 64
+                        minLength: 1
+                        type: string
+                      roleArn:
+                        description: "For `aws-iam`: a role to assume with the access key, for example in the cluster's account."
+                        maxLength: 2048
+                        minLength: 1
+                        type: string
+                      secretAccessKey:
+                        description: "For `aws-iam`: the secret of that key."
+                        properties:
+                          key:
+                            description: Key in the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        - key
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .name
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
+                          reason: FieldValueForbidden
+                          rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       serviceKdcs:
                         description: "For `kerberos`: the KDCs of `serviceRealm`."
                         items:
@@ -390,6 +444,28 @@ spec:
                         maxLength: 255
                         minLength: 1
                         type: string
+                      sessionToken:
+                        description: "For `aws-iam`: the session token, if the key is temporary."
+                        properties:
+                          key:
+                            description: Key in the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        - key
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .name
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
+                          reason: FieldValueForbidden
+                          rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       type:
                         description: |-
                           The type of credentials.
@@ -398,12 +474,14 @@ spec:
                           plain: SASL PLAIN.
                           tls: A client certificate.
                           kerberos: SASL GSSAPI, with a keytab.
+                          aws-iam: SASL AWS_MSK_IAM, for Amazon MSK.
                         enum:
                         - scram-sha-512
                         - scram-sha-256
                         - plain
                         - tls
                         - kerberos
+                        - aws-iam
                         type: string
                       username:
                         description: "For SCRAM and PLAIN: the user name."
@@ -419,7 +497,7 @@ spec:
                       rule: self.type != 'tls' || has(self.certificate) && has(self.key) && !has(self.username) && !has(self.password)
                     - message: SCRAM and PLAIN take username and password, and neither certificate nor key
                       reason: FieldValueForbidden
-                      rule: self.type in ['tls', 'kerberos'] || has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)
+                      rule: self.type in ['tls', 'kerberos', 'aws-iam'] || has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)
                     - message: the type kerberos takes principal, keytab and kdcs, and no username, password, certificate or key
                       reason: FieldValueForbidden
                       rule: self.type != 'kerberos' || has(self.principal) && has(self.keytab) && has(self.kdcs) && !has(self.username) && !has(self.password) && !has(self.certificate) && !has(self.key)
@@ -449,6 +527,20 @@ spec:
                       message: write one host or host:port in each entry, as in kdc.example.com:88
                       reason: FieldValueForbidden
                       rule: "!has(self.serviceKdcs) || self.serviceKdcs.all(kdc, kdc.matches('^([A-Za-z0-9._-]+|\\\\[[0-9A-Fa-f:.]+\\\\])(:[0-9]{1,5})?$'))"
+                    - message: the type aws-iam takes accessKeyId and secretAccessKey, and no username, password, certificate or key
+                      reason: FieldValueForbidden
+                      rule: self.type != 'aws-iam' || has(self.accessKeyId) && has(self.secretAccessKey) && !has(self.username) && !has(self.password) && !has(self.certificate) && !has(self.key)
+                    - message: "accessKeyId, secretAccessKey, sessionToken, region and roleArn apply only to the type aws-iam: remove them"
+                      reason: FieldValueForbidden
+                      rule: self.type == 'aws-iam' || !(has(self.accessKeyId) || has(self.secretAccessKey) || has(self.sessionToken) || has(self.region) || has(self.roleArn))
+                    - fieldPath: .region
+                      message: use the name of one region, such as eu-west-1
+                      reason: FieldValueForbidden
+                      rule: "!has(self.region) || self.region.matches('^[a-z]+(-[a-z]+)+-[0-9]+$')"
+                    - fieldPath: .roleArn
+                      message: use the ARN of a role, such as arn:aws:iam::111122223333:role/mirror
+                      reason: FieldValueForbidden
+                      rule: "!has(self.roleArn) || self.roleArn.startsWith('arn:') && self.roleArn.contains(':role/')"
                   bootstrapServers:
                     description: Addresses of any Kafka cluster, as `host:port`, separated by commas.
                     maxLength: 4096
@@ -516,6 +608,10 @@ spec:
                   message: "a client certificate needs TLS: set tls, if only to {}"
                   reason: FieldValueForbidden
                   rule: "!has(self.authentication) || self.authentication.type != 'tls' || has(self.tls)"
+                - fieldPath: .tls
+                  message: "the type aws-iam needs TLS: set tls, if only to {}"
+                  reason: FieldValueForbidden
+                  rule: "!has(self.authentication) || self.authentication.type != 'aws-iam' || has(self.tls)"
               state:
                 default: Mirroring
                 description: |-
@@ -536,6 +632,28 @@ spec:
                   authentication:
                     description: "With `bootstrapServers`: how the workers authenticate."
                     properties:
+                      accessKeyId:
+                        description: "For `aws-iam`: the ID of an access key. A pod's own AWS identity is never used."
+                        properties:
+                          key:
+                            description: Key in the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        - key
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .name
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
+                          reason: FieldValueForbidden
+                          rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       certificate:
                         description: "For `tls`: the client certificate with its chain, in PEM."
                         properties:
@@ -641,6 +759,38 @@ spec:
                         maxLength: 1024
                         minLength: 1
                         type: string
+                      region:
+                        description: "For `aws-iam`: the brokers' region, such as `eu-west-1`. Defaults to the one in their host names."
+                        maxLength: 64
+                        minLength: 1
+                        type: string
+                      roleArn:
+                        description: "For `aws-iam`: a role to assume with the access key, for example in the cluster's account."
+                        maxLength: 2048
+                        minLength: 1
+                        type: string
+                      secretAccessKey:
+                        description: "For `aws-iam`: the secret of that key."
+                        properties:
+                          key:
+                            description: Key in the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        - key
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .name
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
+                          reason: FieldValueForbidden
+                          rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       serviceKdcs:
                         description: "For `kerberos`: the KDCs of `serviceRealm`."
                         items:
@@ -663,6 +813,28 @@ spec:
                         maxLength: 255
                         minLength: 1
                         type: string
+                      sessionToken:
+                        description: "For `aws-iam`: the session token, if the key is temporary."
+                        properties:
+                          key:
+                            description: Key in the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        - key
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .name
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
+                          reason: FieldValueForbidden
+                          rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       type:
                         description: |-
                           The type of credentials.
@@ -671,12 +843,14 @@ spec:
                           plain: SASL PLAIN.
                           tls: A client certificate.
                           kerberos: SASL GSSAPI, with a keytab.
+                          aws-iam: SASL AWS_MSK_IAM, for Amazon MSK.
                         enum:
                         - scram-sha-512
                         - scram-sha-256
                         - plain
                         - tls
                         - kerberos
+                        - aws-iam
                         type: string
                       username:
                         description: "For SCRAM and PLAIN: the user name."
@@ -692,7 +866,7 @@ spec:
                       rule: self.type != 'tls' || has(self.certificate) && has(self.key) && !has(self.username) && !has(self.password)
                     - message: SCRAM and PLAIN take username and password, and neither certificate nor key
                       reason: FieldValueForbidden
-                      rule: self.type in ['tls', 'kerberos'] || has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)
+                      rule: self.type in ['tls', 'kerberos', 'aws-iam'] || has(self.username) && has(self.password) && !has(self.certificate) && !has(self.key)
                     - message: the type kerberos takes principal, keytab and kdcs, and no username, password, certificate or key
                       reason: FieldValueForbidden
                       rule: self.type != 'kerberos' || has(self.principal) && has(self.keytab) && has(self.kdcs) && !has(self.username) && !has(self.password) && !has(self.certificate) && !has(self.key)
@@ -722,6 +896,20 @@ spec:
                       message: write one host or host:port in each entry, as in kdc.example.com:88
                       reason: FieldValueForbidden
                       rule: "!has(self.serviceKdcs) || self.serviceKdcs.all(kdc, kdc.matches('^([A-Za-z0-9._-]+|\\\\[[0-9A-Fa-f:.]+\\\\])(:[0-9]{1,5})?$'))"
+                    - message: the type aws-iam takes accessKeyId and secretAccessKey, and no username, password, certificate or key
+                      reason: FieldValueForbidden
+                      rule: self.type != 'aws-iam' || has(self.accessKeyId) && has(self.secretAccessKey) && !has(self.username) && !has(self.password) && !has(self.certificate) && !has(self.key)
+                    - message: "accessKeyId, secretAccessKey, sessionToken, region and roleArn apply only to the type aws-iam: remove them"
+                      reason: FieldValueForbidden
+                      rule: self.type == 'aws-iam' || !(has(self.accessKeyId) || has(self.secretAccessKey) || has(self.sessionToken) || has(self.region) || has(self.roleArn))
+                    - fieldPath: .region
+                      message: use the name of one region, such as eu-west-1
+                      reason: FieldValueForbidden
+                      rule: "!has(self.region) || self.region.matches('^[a-z]+(-[a-z]+)+-[0-9]+$')"
+                    - fieldPath: .roleArn
+                      message: use the ARN of a role, such as arn:aws:iam::111122223333:role/mirror
+                      reason: FieldValueForbidden
+                      rule: "!has(self.roleArn) || self.roleArn.startsWith('arn:') && self.roleArn.contains(':role/')"
                   bootstrapServers:
                     description: Addresses of any Kafka cluster, as `host:port`, separated by commas.
                     maxLength: 4096
@@ -789,6 +977,10 @@ spec:
                   message: "a client certificate needs TLS: set tls, if only to {}"
                   reason: FieldValueForbidden
                   rule: "!has(self.authentication) || self.authentication.type != 'tls' || has(self.tls)"
+                - fieldPath: .tls
+                  message: "the type aws-iam needs TLS: set tls, if only to {}"
+                  reason: FieldValueForbidden
+                  rule: "!has(self.authentication) || self.authentication.type != 'aws-iam' || has(self.tls)"
               topics:
                 default:
                   include:

@@ -312,6 +312,17 @@ spec:
                 maxLength: 63
                 minLength: 1
                 type: string
+              principalType:
+                description: |-
+                  With `Group`, the resource holds the ACLs of the identity provider's group `userName`, which apply to every
+                  user whose token lists it in the `groupsClaim` of a listener. Only the cluster's own namespace may declare a
+                  group. Defaults to `User`. Immutable once the user exists.
+                  User: One user.
+                  Group: A group of an identity provider. It has no credentials and no quotas.
+                enum:
+                - User
+                - Group
+                type: string
               quotas:
                 description: All quotas of the user. Without it, the operator does not manage the user's quotas.
                 properties:
@@ -390,7 +401,15 @@ spec:
             - fieldPath: .userName
               message: use printable ASCII characters, without 'User:' at the start and without a space at either end
               reason: FieldValueForbidden
-              rule: "!has(self.userName) || self.userName.matches('^[ -~]*$') && !self.userName.startsWith('User:') && !self.userName.startsWith(' ') && !self.userName.endsWith(' ')"
+              rule: "!has(self.userName) || has(self.principalType) && self.principalType == 'Group' || self.userName.matches('^[ -~]*$') && !self.userName.startsWith('User:') && !self.userName.startsWith(' ') && !self.userName.endsWith(' ')"
+            - fieldPath: .userName
+              message: write the group's name as tokens have it, without 'Group:' at the start and without control characters
+              reason: FieldValueForbidden
+              rule: "!has(self.userName) || !has(self.principalType) || self.principalType != 'Group' || !self.userName.matches('^Group:|\\\\p{Cc}')"
+            - fieldPath: .principalType
+              message: "a group has only ACLs: remove authentication, quotas and template"
+              reason: FieldValueForbidden
+              rule: "!has(self.principalType) || self.principalType != 'Group' || !(has(self.authentication) || has(self.quotas) || has(self.template))"
             - fieldPath: .userName
               message: "'*' stands for all users and ANONYMOUS for all unauthenticated clients: use another name"
               reason: FieldValueForbidden
@@ -509,6 +528,15 @@ spec:
                 description: The `metadata.generation` that this status is based on; -1 until the first reconciliation.
                 format: int64
                 type: integer
+              principalType:
+                description: |-
+                  `Group` if that principal is a group.
+                  User: One user.
+                  Group: A group of an identity provider. It has no credentials and no quotas.
+                enum:
+                - User
+                - Group
+                type: string
               seal:
                 description: "Outside the cluster's namespace: the operator's signature of `username`, `managed` and `certificates`."
                 type: string
@@ -519,7 +547,7 @@ spec:
                 description: The `metadata.resourceVersion` of the Secret whose password Kafka has.
                 type: string
               username:
-                description: Name of the principal that this resource owns, without `User:`.
+                description: Name of the principal that this resource owns, without `User:`. That of a group starts with `Group:`.
                 type: string
             type: object
         required:
@@ -542,6 +570,10 @@ spec:
           message: "a user cannot move to another cluster: restore the previous value, or create another KafkaUser"
           reason: FieldValueForbidden
           rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || has(oldSelf.status.externalCluster)"
+        - fieldPath: .spec.principalType
+          message: "a user cannot become a group, nor a group a user: restore the previous value, or create another KafkaUser"
+          reason: FieldValueForbidden
+          rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.principalType) && self.spec.principalType == 'Group') == (has(oldSelf.spec.principalType) && oldSelf.spec.principalType == 'Group')"
         - fieldPath: .spec.userName
           message: "a user cannot be renamed: restore the previous name, or create another KafkaUser"
           reason: FieldValueForbidden
