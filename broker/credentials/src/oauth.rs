@@ -118,7 +118,7 @@ impl Settings<'_> {
         Ok(Some(Arc::new(request)))
     }
 
-    /// Strimzi's handler prefers these variables to its options, so ignoring one could log in as somebody else.
+    /// Strimzi's handler prefers these variables to its options, so ignoring one could log in as another principal.
     fn refuse_strimzi_variables(&self) -> Result<(), KeyError> {
         for option in STRIMZI_IDENTITY_OPTIONS.into_iter().filter(|_| self.is_strimzi()) {
             let variable = option.replace('.', "_").to_uppercase();
