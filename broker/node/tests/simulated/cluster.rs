@@ -16,7 +16,7 @@ mod full_disks;
 mod grown_internal_topics;
 mod idle_partitions;
 mod liveness;
-mod log_lines;
+pub(crate) mod log_lines;
 mod metadata_log;
 mod mirror;
 mod missing_node;

@@ -19,6 +19,7 @@ use wire::fetch_response::PartitionData;
 use wire::{FetchResponse, Records};
 
 use super::FetcherManager;
+use super::error::ReplicationError;
 use super::followed::{Followed, FollowedPartition};
 use super::lanes::{Job, JobKind, JobOutcome};
 use super::response::{Follower, common_end};
@@ -163,10 +164,21 @@ fn append_job<E: Env>(
 
     let work = async move {
         let mut failed = Vec::new();
-        if let Err(error) = follower.apply(data).await {
-            // Name the address, because it may lead to another broker than the leader.
-            let reason = format!("{error} (fetching from {})", follower.connection.address());
-            record_failure(&follower.manager, &follower.partition, follower.following, &reason, &mut failed);
+        match follower.apply(data).await {
+            Ok(()) => {}
+            // The restore's own status says how far the leader has come, and what holds it up.
+            Err(error) if is_leader_restoring(&follower, &error) => failed.push(follower.partition.key()),
+            Err(error) => {
+                // Name the address, because it may lead to another broker than the leader.
+                let reason = format!("{error} (fetching from {})", follower.connection.address());
+                record_failure(
+                    &follower.manager,
+                    &follower.partition,
+                    follower.following,
+                    &reason,
+                    &mut failed,
+                );
+            }
         }
         failed
     };
@@ -175,6 +187,15 @@ fn append_job<E: Env>(
         keys: vec![followed.partition.key()],
         work: work.boxed(),
     }
+}
+
+/// Whether `error` only says that the leader is still downloading the partition, which may take hours.
+fn is_leader_restoring<E: Env>(follower: &Follower<E>, error: &ReplicationError) -> bool {
+    if !matches!(error, ReplicationError::Leader(ErrorCode::NotLeaderOrFollower)) {
+        return false;
+    }
+    let image = follower.manager.metadata.image();
+    image.is_restoring() || image.is_hidden(follower.partition.topic_id)
 }
 
 async fn make_durable<E: Env>(manager: &FetcherManager<E>, partition: &Arc<Partition<E>>) -> JobOutcome {

@@ -8,21 +8,21 @@ use super::*;
 
 /// Collects the lines of level INFO and above that a module and its children log.
 #[derive(Clone)]
-pub(super) struct LogLines {
+pub(crate) struct LogLines {
     module: &'static str,
     lines: Arc<Mutex<Vec<String>>>,
 }
 
 impl LogLines {
     /// Collects on this thread until the guard is dropped.
-    pub(super) fn capture(module: &'static str) -> (Self, impl Sized) {
+    pub(crate) fn capture(module: &'static str) -> (Self, impl Sized) {
         let log = Self { module, lines: Arc::default() };
         // With a single subscriber, `tracing` lets the thread of another test disable a call site for all threads.
         let second = Dispatch::new(log.clone());
         (log.clone(), (tracing::subscriber::set_default(log), second))
     }
 
-    pub(super) fn take(&self) -> Vec<String> {
+    pub(crate) fn take(&self) -> Vec<String> {
         std::mem::take(&mut *self.lines.lock().unwrap())
     }
 }

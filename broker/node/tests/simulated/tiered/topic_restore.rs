@@ -6,6 +6,7 @@ use wire::describe_remote_storage_response::DescribedTopicRestore;
 
 use super::backup::{COMPACTED, with_backup, with_backup_in};
 use super::*;
+use crate::cluster::log_lines::LogLines;
 
 pub(super) const RATE: &str = "ottla.remote.restore.max.bytes.per.second";
 
@@ -161,6 +162,24 @@ fn a_slow_restore_is_hidden_and_keeps_its_point_until_it_is_whole() {
         cluster.await_topic().await;
         assert_eq!(cluster.read().await, Vec::from_iter(0..100));
         assert!(!cluster.client.cancel_topic_restore(TOPIC).await.unwrap());
+    });
+}
+
+#[test]
+fn followers_that_wait_for_a_slow_restore_log_no_warning() {
+    with_backup(async |cluster| {
+        cluster.write(0..100).await;
+        cluster.point().await;
+        cluster.delete_topic().await;
+        cluster.set_default(RATE, "200").await;
+
+        let (log, _guard) = LogLines::capture("ottla_node::replicas::fetcher");
+        cluster.begin_topic(&TopicRestore { replication_factor: Some(2), ..newest() }).await;
+        cluster.world.sleep(60 * SECOND).await;
+        assert_eq!(cluster.topic_state().await.phase, "Records");
+
+        let warnings = Vec::from_iter(log.take().into_iter().filter(|line| line.starts_with("WARN")));
+        assert!(warnings.is_empty(), "{warnings:?}");
     });
 }
 
