@@ -123,18 +123,12 @@ impl<E: Env> Monitor<E> {
     async fn probe(&self, key: &Key) -> Option<()> {
         let (env, targets, connections, after) = {
             let mut clusters = self.clusters.lock();
-            let are_few = clusters.len() <= RECONNECTING_CLUSTERS_MAX;
+            let cluster_count = clusters.len();
             let cluster = clusters.get_mut(key)?;
             let has_broker = cluster.topology.has_running_broker();
             let targets = if has_broker { cluster.topology.targets() } else { Vec::new() };
 
-            let now = cluster.env.now();
-            let after = if are_few || now >= cluster.reconnect_at {
-                cluster.reconnect_at = now + RECONNECT_INTERVAL;
-                AfterProbe::Close
-            } else {
-                AfterProbe::Keep
-            };
+            let after = after_probe(cluster_count, cluster.env.now(), &mut cluster.reconnect_at);
             (cluster.env.clone(), targets, cluster.connections.clone(), after)
         };
 
@@ -157,6 +151,15 @@ impl<E: Env> Monitor<E> {
             .filter_map(|(key, cluster)| cluster.due.take_if(|due| *due <= now).map(|_| key.clone()));
         due.collect()
     }
+}
+
+/// Decides what becomes of the connection of a probe that starts `now`, and schedules the next new one.
+fn after_probe(cluster_count: usize, now: Instant, reconnect_at: &mut Instant) -> AfterProbe {
+    if cluster_count > RECONNECTING_CLUSTERS_MAX && now < *reconnect_at {
+        return AfterProbe::Keep;
+    }
+    *reconnect_at = now + RECONNECT_INTERVAL;
+    AfterProbe::Close
 }
 
 /// Runs the periodic probes, and yields each cluster whose health has changed. It never ends.
@@ -241,4 +244,27 @@ async fn withdraw<E: Env>(worker: &Worker<E>, key: &Key, assessment: &Assessment
         return Ok(());
     };
     status::write_status(worker, key, &resource, &KafkaClusterStatus { conditions, ..before.clone() }).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The seconds at which the probes of two minutes close their connections.
+    fn closing_probes(cluster_count: usize) -> Vec<u64> {
+        let at = |seconds| Instant::from_origin(Duration::from_secs(seconds));
+        let mut reconnect_at = at(0);
+        let probes = (0..=120).step_by(5);
+        probes
+            .filter(|seconds| {
+                after_probe(cluster_count, at(*seconds), &mut reconnect_at) == AfterProbe::Close
+            })
+            .collect()
+    }
+
+    #[test]
+    fn only_a_large_fleet_keeps_its_connections_and_renews_them_each_minute() {
+        assert_eq!(closing_probes(32).len(), 25);
+        assert_eq!(closing_probes(33), [0, 60, 120]);
+    }
 }
