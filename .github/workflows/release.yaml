@@ -102,6 +102,7 @@ jobs:
         version=${GITHUB_REF_NAME#v}
         python3 -m venv "$RUNNER_TEMP/venv"
         "$RUNNER_TEMP/venv/bin/pip" install -r docs/.site/requirements.txt
+        npm ci --prefix docs/.site
         "$RUNNER_TEMP/venv/bin/mkdocs" build -f docs/.site/mkdocs.yml --no-directory-urls \
           --site-dir "$RUNNER_TEMP/ottla-$version-manual"
         mkdir dist
