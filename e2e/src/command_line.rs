@@ -81,7 +81,7 @@ enum Command {
         /// Divide the load by this, for a quick run
         #[arg(long, default_value_t = 1)]
         divisor: u64,
-        /// Write the results to `docs/reference/benchmarks.md`, its charts and the README
+        /// Write the results to `docs/reference/benchmarks.md`, and to the README and its chart
         #[arg(long)]
         write: bool,
         /// Measure the broker of `cargo profiling`, which is quick to build again after an edit

@@ -368,7 +368,7 @@ pub const CASES: &[Case] = &[
     Case {
         number: "38",
         name: "sustained",
-        about: "Three warm brokers with TLS on every connection, while retention deletes: a Java producer with its defaults writes 1,024-byte records to 16 partitions with replication factor 3, at its highest rate and at 10 MB/s.",
+        about: "Three warm brokers with TLS on every connection, while retention deletes: a Java producer with its defaults writes 1,024-byte records to 16 partitions with replication factor 3, at its highest rate and at 10 MB/s, and then at that rate to a consumer.",
         run: |context, kind, scale| sustained::run(context, kind, scale, sustained::Durability::Replicas),
     },
     Case {

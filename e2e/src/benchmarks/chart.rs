@@ -1,112 +1,62 @@
-//! The charts of the benchmarks page, as SVG: one line for each broker, on a logarithmic scale.
+//! The chart of the README, as SVG: for each load, a bar for each broker.
 
 use std::fmt::Write;
 
 use super::report::figure;
-use super::{events, partitions};
+use super::sustained;
 
-/// Figures of one case that share a unit.
-pub struct Chart {
-    /// The name of its file, beside the page.
-    pub file: &'static str,
-    pub case: &'static str,
-    pub title: &'static str,
-    x_title: &'static str,
-    x_labels: [&'static str; POINT_COUNT],
-    pub metrics: [&'static str; POINT_COUNT],
-}
+/// The name of its file, beside the benchmarks page.
+pub const FILE: &str = "benchmarks-cpu.svg";
+pub const CASE: &str = "sustained";
+const TITLE: &str = "CPU seconds for each GB that is produced (lower is better)";
 
-const POINT_COUNT: usize = 4;
-
-pub const CHARTS: [Chart; 3] = [
-    Chart {
-        file: "benchmarks-latency.svg",
-        case: "latency",
-        title: "Latency from producer to consumer, ms",
-        x_title: "percentile",
-        x_labels: ["p50", "p90", "p99", "p99.9"],
-        metrics: events::END_TO_END,
-    },
-    Chart {
-        file: "benchmarks-partitions-cpu.svg",
-        case: "partition-counts",
-        title: "Broker CPU per record, µs",
-        x_title: "partitions",
-        x_labels: partitions::LABELS,
-        metrics: partitions::CPU,
-    },
-    Chart {
-        file: "benchmarks-partitions-memory.svg",
-        case: "partition-counts",
-        title: "Broker memory (VmRSS), MiB",
-        x_title: "partitions",
-        x_labels: partitions::LABELS,
-        metrics: partitions::MEMORY,
-    },
+/// The label and the metric of each pair of bars.
+pub const LOADS: [(&str, &str); 3] = [
+    ("Highest rate", sustained::HIGHEST.cpu),
+    ("10 MB/s", sustained::FIXED.cpu),
+    ("10 MB/s and a consumer", sustained::CONSUMED.cpu),
 ];
 
-/// The edges of the plotted area.
-const LEFT: f64 = 64.0;
-const RIGHT: f64 = 530.0;
-const TOP: f64 = 60.0;
-const BOTTOM: f64 = 270.0;
-/// Keeps a value of zero on the scale.
-const VALUE_MIN: f64 = 0.001;
+const BROKERS: [(&str, &str); 2] = [("Ottla", "#0b62c4"), ("Apache Kafka", "#6b7280")];
 
-impl Chart {
-    /// The image for these values of the metrics. Its background is white, so that it is legible on a dark page too.
-    pub fn svg(&self, ottla: &[f64], kafka: &[f64]) -> String {
-        let exponents = || ottla.iter().chain(kafka).map(|value| value.max(VALUE_MIN).log10());
-        let lowest = exponents().fold(f64::MAX, f64::min).floor();
-        let highest = exponents().fold(lowest + 1.0, f64::max).ceil();
-        let x = |index: usize| LEFT + (RIGHT - LEFT) * (index as f64 + 0.4) / (POINT_COUNT as f64 - 0.4);
-        let y = |value: f64| {
-            BOTTOM - (BOTTOM - TOP) * (value.max(VALUE_MIN).log10() - lowest) / (highest - lowest)
-        };
+const WIDTH: f64 = 640.0;
+const HEIGHT: f64 = 230.0;
+const BARS_LEFT: f64 = 190.0;
+const BARS_TOP: f64 = 48.0;
+const BAR_LENGTH_MAX: f64 = 310.0;
+const BAR_HEIGHT: f64 = 20.0;
+const BAR_PITCH: f64 = 22.0;
+const LOAD_PITCH: f64 = 60.0;
 
-        let mut svg = format!(
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"640\" height=\"330\" viewBox=\"0 0 640 330\" \
-             font-family=\"sans-serif\" font-size=\"13\" role=\"img\">\n<title>{}</title>\n\
-             <rect width=\"640\" height=\"330\" rx=\"6\" fill=\"#fff\"/>\n",
-            self.title
-        );
-        let mut labels =
-            text((16.0, 28.0), "start", "#111", &format!("{} (logarithmic; lower is better)", self.title));
-        for exponent in lowest as i32..=highest as i32 {
-            let value = 10f64.powi(exponent);
-            let digits = (-exponent).max(0) as usize;
-            let _ = writeln!(svg, "<path d=\"M{LEFT} {:.1}H{RIGHT}\" stroke=\"#ddd\"/>", y(value));
-            labels += &text((LEFT - 8.0, y(value) + 4.0), "end", "#555", &format!("{value:.digits$}"));
-        }
-        for (index, label) in self.x_labels.iter().enumerate() {
-            labels += &text((x(index), BOTTOM + 28.0), "middle", "#111", label);
-        }
-        labels += &text(((LEFT + RIGHT) / 2.0, BOTTOM + 48.0), "middle", "#555", self.x_title);
-        for (name, colour, values, others) in
-            [("Ottla", "#0b62c4", ottla, kafka), ("Apache Kafka", "#b3460a", kafka, ottla)]
-        {
-            let points =
-                values.iter().enumerate().map(|(index, value)| format!("{:.1},{:.1}", x(index), y(*value)));
-            let points = points.collect::<Vec<_>>().join(" ");
+/// The image for these figures of Ottla and of Apache Kafka, in the order of [`LOADS`]. Its background is white, so that
+/// it is legible on a dark page too.
+pub fn svg(figures: &[[f64; 2]]) -> String {
+    assert_eq!(figures.len(), LOADS.len());
+    let largest = figures.iter().flatten().copied().fold(f64::MIN_POSITIVE, f64::max);
+
+    let mut svg = format!(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{HEIGHT}\" \
+         viewBox=\"0 0 {WIDTH} {HEIGHT}\" font-family=\"sans-serif\" font-size=\"13\" role=\"img\">\n\
+         <title>{TITLE}</title>\n<rect width=\"{WIDTH}\" height=\"{HEIGHT}\" rx=\"6\" fill=\"#fff\"/>\n"
+    );
+    svg += &text((16.0, 28.0), "start", "#111", TITLE);
+
+    for (index, ((label, _), values)) in LOADS.iter().zip(figures).enumerate() {
+        let top = BARS_TOP + LOAD_PITCH * index as f64;
+        svg += &text((BARS_LEFT - 12.0, top + 25.0), "end", "#111", label);
+
+        for (index, ((name, colour), value)) in BROKERS.iter().zip(values).enumerate() {
+            let y = top + BAR_PITCH * index as f64;
+            let length = BAR_LENGTH_MAX * (value / largest);
             let _ = writeln!(
                 svg,
-                "<polyline points=\"{points}\" fill=\"none\" stroke=\"{colour}\" stroke-width=\"2\"/>"
+                "<rect x=\"{BARS_LEFT}\" y=\"{y}\" width=\"{length:.1}\" height=\"{BAR_HEIGHT}\" fill=\"{colour}\"/>"
             );
-
-            for (index, (value, other)) in values.iter().zip(others).enumerate() {
-                let x = x(index);
-                let y = y(*value);
-                let _ = writeln!(svg, "<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"3.5\" fill=\"{colour}\"/>");
-                // Labels point away from the other line.
-                let (value_offset, name_offset) = if value > other { (-9.0, -2.0) } else { (18.0, 12.0) };
-                labels += &text((x, y + value_offset), "middle", colour, &figure(*value));
-                if index == POINT_COUNT - 1 {
-                    labels += &text((RIGHT + 8.0, y + name_offset), "start", colour, name);
-                }
-            }
+            let caption = format!("{name} {}", figure(*value));
+            svg += &text((BARS_LEFT + length + 6.0, y + 15.0), "start", colour, &caption);
         }
-        svg + &labels + "</svg>\n"
     }
+    svg + "</svg>\n"
 }
 
 fn text((x, y): (f64, f64), anchor: &str, colour: &str, content: &str) -> String {
@@ -118,17 +68,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_power_of_ten_is_one_step() {
-        let svg = CHARTS[0].svg(&[0.1, 1.0, 10.0, 100.0], &[100.0; 4]);
-        assert!(svg.contains("points=\"115.8,270.0 245.2,200.0 374.7,130.0 504.1,60.0\""), "{svg}");
-        assert!(svg.contains(">0.1</text>") && svg.contains(">p99.9</text>"), "{svg}");
+    fn all_bars_share_one_scale_from_zero() {
+        let svg = svg(&[[10.0, 20.0], [50.0, 100.0], [0.0, 40.0]]);
+        let bars = svg.lines().filter_map(|line| line.strip_prefix("<rect x="));
+        let lengths: Vec<_> = bars.map(|bar| bar.split('"').nth(5).unwrap()).collect();
+        assert_eq!(lengths, ["31.0", "62.0", "155.0", "310.0", "0.0", "124.0"]);
+        assert!(svg.contains(">Ottla 50</text>") && svg.contains(">Apache Kafka 100</text>"), "{svg}");
     }
 
     #[test]
-    fn equal_values_and_zero_have_a_place() {
-        for values in [[1.0; 4], [0.0; 4]] {
-            let svg = CHARTS[1].svg(&values, &values);
-            assert!(!svg.contains("NaN") && !svg.contains("inf"), "{svg}");
-        }
+    fn figures_of_zero_have_a_place() {
+        let svg = svg(&[[0.0; 2]; 3]);
+        assert!(!svg.contains("NaN") && !svg.contains("inf"), "{svg}");
     }
 }

@@ -15,7 +15,9 @@ use crate::harness::clients::http;
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
 use crate::harness::host::usage;
-use crate::harness::kubernetes::operator_fixture::{Fixture, NAMESPACE, PodBroker, running_pod_status};
+use crate::harness::kubernetes::operator_fixture::{
+    Fixture, NAMESPACE, PodBroker, condition, running_pod_status,
+};
 use crate::harness::process::{self, Process};
 use crate::harness::toolchains::require;
 use crate::harness::{wait, yaml};
@@ -58,7 +60,7 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let api = Api::open(context, &fixture)?;
     let with_topics = size.clusters.min(BROKER_COUNT_MAX);
     let brokers = (0..=with_topics).map(|_| PodBroker::start(context, fixture.certificates()));
-    let brokers = brokers.collect::<Result<Vec<_>>>()?;
+    let mut brokers = brokers.collect::<Result<Vec<_>>>()?;
     let clusters = (0..size.clusters).map(|number| (name(number), &brokers[number.min(with_topics)]));
 
     // With all clusters in its queue, the operator merges the events of each into fewer reconciliations.
@@ -164,7 +166,25 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     report("idle: API writes", api.count(is_write)? - writes, "");
     let used = usage::cpu(fixture.operator())?.total().saturating_sub(cpu.total());
     report("idle: CPU time", used.as_secs_f64(), "s");
+    report_memory("idle", &fixture)?;
+
+    let noticed_after = outage(&api, &name(0), brokers.swap_remove(0))?;
+    report("time until the status shows that a broker is gone", noticed_after.as_secs_f64(), "s");
     Ok(())
+}
+
+/// Stops the cluster's only broker, whose pod stays ready, and returns how long the cluster claims to be available.
+fn outage(api: &Api, cluster: &str, broker: PodBroker) -> Result<Duration> {
+    let is_available = || -> Result<bool> {
+        let resource = api.request("GET", &format!("{CLUSTERS}/{cluster}"), "")?;
+        Ok(condition(&resource, "Available").is_some())
+    };
+    ensure!(is_available()?, "{cluster} is not available while its broker runs");
+
+    drop(broker);
+    let started = Instant::now();
+    wait::until_slowly("the outage in the status", LIMIT, || Ok((!is_available()?).then_some(())))?;
+    Ok(started.elapsed())
 }
 
 /// Like [`Fixture::start_pod_of`], whose `kubectl` calls would take many minutes for a large fleet.

@@ -10,24 +10,21 @@ pub struct Headline {
     pub metric: &'static str,
 }
 
-pub const HEADLINES: [Headline; 6] = [
+pub const HEADLINES: [Headline; 5] = [
     Headline { label: "Highest produce rate", case: "sustained", metric: sustained::HIGHEST.rate },
-    Headline { label: "CPU time per GB at that rate", case: "sustained", metric: sustained::HIGHEST.cpu },
-    Headline { label: "CPU time per GB at 10 MB/s", case: "sustained", metric: sustained::FIXED.cpu },
+    Headline {
+        label: "From producer to consumer at 10 MB/s, p99",
+        case: "sustained",
+        metric: sustained::CONSUMED.p99,
+    },
     Headline { label: "Peak memory of a broker", case: "sustained", metric: replication::MEMORY },
     Headline {
         label: "Highest rate with an fsync for every write",
         case: "durable",
         metric: sustained::HIGHEST.rate,
     },
-    RECOVERY,
+    Headline { label: "Restart after `kill -9`, with 2 GB to recover", case: "recovery", metric: logs::TIME },
 ];
-
-pub const RECOVERY: Headline = Headline {
-    label: "Restart after `kill -9` with 2 GB to recover, from a cold JVM",
-    case: "recovery",
-    metric: logs::TIME,
-};
 
 impl Headline {
     /// Returns `readme` with these figures in the headline's row.

@@ -4,19 +4,20 @@
 //! GiB and the serial garbage collector. CPU and memory are those of the copying process alone.
 //!
 //! For CPU and throughput, the process is suspended while 0.5 GB is written to the source, and timed until the target
-//! has all of it. Two such backlogs warm it up, and four are measured. The delay runs from `send` on the source to
-//! `poll` on the target, for 10,000 records after 5,000 others. Memory is the peak of a new process after 0.5 GB in
-//! 1,000 partitions, and again 10 seconds after the target is killed and another 0.5 GB is written.
+//! has all of it. Such backlogs warm it up until a JIT compiler has finished, and then four are measured. The delay runs
+//! from `send` on the source to `poll` on the target, for 10,000 records after 5,000 others. Memory is the peak of a new
+//! process after 0.5 GB in 1,000 partitions, and again 10 seconds after the target is killed and another 0.5 GB is
+//! written.
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use rustix::process::Signal;
 use serde_json::json;
 
 use super::cases::{RECORD_BYTES, mebibytes, reading};
 use super::load::{self, Load};
-use super::{Reading, Scale};
+use super::{Reading, Scale, warm_up};
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::context::Context;
 use crate::harness::host::usage;
@@ -54,6 +55,9 @@ const FIGURES: [([&str; 2], &str); 6] = [
 /// Deleted topics leave the disk and the page cache before the next measurement.
 const SETTINGS: &[(&str, &str)] = &[("log.segment.delete.delay.ms", "0")];
 const COPY_LIMIT: Duration = Duration::from_secs(600);
+/// Each takes 1 GB of the disk, on both sides together.
+const WARM_UP_BACKLOGS_MAX: usize = 24;
+const MEASURED_BACKLOG_COUNT: usize = 4;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Contender {
@@ -98,6 +102,15 @@ struct Flow {
     copy: String,
 }
 
+/// What copying one backlog took.
+struct Backlog {
+    bytes: u64,
+    elapsed: Duration,
+    cpu: Duration,
+    /// The part of `cpu` that a JIT compiler used.
+    jit: Duration,
+}
+
 /// Measures both sides of the comparison, starting with `first`.
 pub fn run(context: &Context, first: Kind, scale: Scale) -> Result<Vec<Reading>> {
     context.mirror()?; // built before anything is timed
@@ -116,7 +129,7 @@ pub fn run(context: &Context, first: Kind, scale: Scale) -> Result<Vec<Reading>>
     let mut readings = Vec::new();
     for contender in order {
         let flow = bench.start(contender, "bulk", 16)?;
-        let [cpu, throughput] = flow.copier.explain(bench.backlog(&flow))?;
+        let [cpu, throughput] = flow.copier.explain(bench.backlogs(&flow))?;
         let [median, p99] = flow.copier.explain(bench.delay(&flow))?;
         bench.finish(flow)?;
 
@@ -220,30 +233,55 @@ impl Bench<'_> {
         })
     }
 
-    /// CPU seconds per GB, and MB per second, of copying backlogs. The process is suspended while a backlog is written,
-    /// so that it does not share the cores with the producer, and a JVM stays warm.
-    fn backlog(&mut self, flow: &Flow) -> Result<[f64; 2]> {
-        let process = flow.copier.process();
-        let mut bytes = 0;
-        let mut cpu = Duration::ZERO;
-        let mut elapsed = Duration::ZERO;
-        for is_warm_up in [true, true, false, false, false, false] {
-            process.signal(Signal::STOP)?;
-            let filled = self.fill(&flow.topic, 500_000);
-            let before = usage::cpu(process.id());
-            let started = Instant::now();
-            process.signal(Signal::CONT)?;
+    /// CPU seconds per GB, and MB per second, of copying backlogs once the process is warm.
+    fn backlogs(&mut self, flow: &Flow) -> Result<[f64; 2]> {
+        self.warm_up(flow)?;
 
-            let filled = filled?;
-            self.wait_until_copied(flow)?;
-            if !is_warm_up {
-                elapsed += started.elapsed();
-                cpu += usage::cpu(process.id())?.since(before?).total();
-                bytes += filled;
+        let measured = (0..MEASURED_BACKLOG_COUNT).map(|_| self.copy_backlog(flow));
+        let measured = measured.collect::<Result<Vec<_>>>()?;
+        let bytes = measured.iter().map(|backlog| backlog.bytes).sum::<u64>() as f64;
+        let cpu: Duration = measured.iter().map(|backlog| backlog.cpu).sum();
+        let elapsed: Duration = measured.iter().map(|backlog| backlog.elapsed).sum();
+        Ok([cpu.as_secs_f64() * 1e9 / bytes, bytes / 1e6 / elapsed.as_secs_f64()])
+    }
+
+    /// A run with a divisor does not wait for the JIT compiler.
+    fn warm_up(&mut self, flow: &Flow) -> Result<()> {
+        self.copy_backlog(flow)?;
+        for _ in 1..WARM_UP_BACKLOGS_MAX {
+            let Backlog { cpu, jit, .. } = self.copy_backlog(flow)?;
+            if self.scale.divisor > 1 || jit <= cpu.mul_f64(warm_up::JIT_SHARE_MAX) {
+                return Ok(());
             }
+            println!(
+                "    warm-up:  {:.1}% of the CPU time in the JIT compiler",
+                jit.div_duration_f64(cpu) * 100.0
+            );
         }
+        bail!(
+            "the JIT compiler of MirrorMaker 2 is still at work after {WARM_UP_BACKLOGS_MAX} backlogs; \
+             stop other load on the machine"
+        )
+    }
 
-        Ok([cpu.as_secs_f64() * 1e9 / bytes as f64, bytes as f64 / 1e6 / elapsed.as_secs_f64()])
+    /// The process is suspended while the backlog is written, so that it does not share the cores with the producer.
+    fn copy_backlog(&mut self, flow: &Flow) -> Result<Backlog> {
+        let process = flow.copier.process();
+        process.signal(Signal::STOP)?;
+        let filled = self.fill(&flow.topic, 500_000);
+        let cpu_before = usage::cpu(process.id());
+        let jit_before = usage::jit_cpu(process.id());
+        let started = Instant::now();
+        process.signal(Signal::CONT)?;
+
+        let bytes = filled?;
+        self.wait_until_copied(flow)?;
+        Ok(Backlog {
+            bytes,
+            elapsed: started.elapsed(),
+            cpu: usage::cpu(process.id())?.since(cpu_before?).total(),
+            jit: usage::jit_cpu(process.id())?.saturating_sub(jit_before?),
+        })
     }
 
     /// The median and the 99th percentile, in milliseconds, from a send to the source until a read from the target.

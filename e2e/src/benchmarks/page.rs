@@ -8,6 +8,12 @@ use anyhow::{Result, ensure};
 
 const SETUP_START: &str = "- Cases ";
 
+/// The names of the cases that have rows.
+pub fn cases(page: &str) -> Vec<&str> {
+    let labels = page.lines().filter_map(|line| line.strip_prefix("| `"));
+    labels.filter_map(|label| label.split_once("`: ")).map(|(name, _)| name).collect()
+}
+
 /// Returns `page` with new results in the rows of `case`. `results` has those of a figure for all possible columns.
 pub fn set_rows(page: &str, case: &str, results: impl Fn(&str) -> Result<[String; 3]>) -> Result<String> {
     let mut text = String::new();
@@ -35,10 +41,7 @@ pub fn set_rows(page: &str, case: &str, results: impl Fn(&str) -> Result<[String
         }
     }
 
-    ensure!(
-        row_count > 0,
-        "docs/reference/benchmarks.md has no row for case {case}; add \"| `{case}`: LOAD | FIGURE |\" to a table"
-    );
+    ensure!(row_count > 0, "docs/reference/benchmarks.md has no row for case {case} in a table of cases");
     Ok(text)
 }
 
@@ -90,16 +93,27 @@ mod tests {
             set_rows(&page("", ""), "prod", results)
                 .unwrap_err()
                 .to_string()
-                .contains("no row for case prod;")
+                .contains("no row for case prod ")
         );
     }
 
     #[test]
-    fn the_page_has_a_row_for_each_case() {
+    fn each_case_of_the_page_exists_and_names_its_build() {
         let page = std::fs::read_to_string("../docs/reference/benchmarks.md").unwrap();
-        for case in CASES {
-            assert_ne!(set_rows(&page, case.name, results).unwrap(), page);
+        let mut with_rows = cases(&page);
+        for name in &with_rows {
+            assert!(CASES.iter().any(|case| case.name == *name), "{name}");
+            assert_ne!(set_rows(&page, name, results).unwrap(), page);
         }
+
+        let setups = page.lines().filter_map(|line| line.strip_prefix(SETUP_START)?.split_once(": "));
+        let mut with_setup = Vec::from_iter(
+            setups.flat_map(|(names, _)| names.split(", ")).map(|name| name.trim_matches('`')),
+        );
+        with_rows.sort_unstable();
+        with_setup.sort_unstable();
+        assert!(!with_rows.is_empty());
+        assert_eq!(with_rows, with_setup);
     }
 
     #[test]

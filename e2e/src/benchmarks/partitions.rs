@@ -27,9 +27,8 @@ macro_rules! at_each_count {
 }
 
 const COUNTS: [u64; 4] = [16, 128, 1024, 8192];
-pub const LABELS: [&str; 4] = at_each_count!("", "");
-pub const CPU: [&str; 4] = at_each_count!("broker CPU per record, ", " partitions");
-pub const MEMORY: [&str; 4] = at_each_count!("VmRSS, ", " partitions");
+const CPU: [&str; 4] = at_each_count!("broker CPU per record, ", " partitions");
+const MEMORY: [&str; 4] = at_each_count!("VmRSS, ", " partitions");
 
 /// Keyed records at a fixed rate, and a consumer of all partitions. Each count has a topic of its own on the same broker.
 pub fn cost(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
