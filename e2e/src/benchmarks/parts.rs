@@ -1,4 +1,4 @@
-//! Selects cases by name, by number, or by the part of the benchmarks page that they belong to.
+//! Selects cases by name, by number, or by the part of the suite that they belong to.
 
 use anyhow::{Result, ensure};
 

@@ -194,6 +194,11 @@ fn is_leader_restoring<E: Env>(follower: &Follower<E>, error: &ReplicationError)
     if !matches!(error, ReplicationError::Leader(ErrorCode::NotLeaderOrFollower)) {
         return false;
     }
+    // An error from an epoch that is over must not make the partition back off from its new leader.
+    if !follower.partition.follows(follower.following) {
+        return false;
+    }
+
     let image = follower.manager.metadata.image();
     image.is_restoring() || image.is_hidden(follower.partition.topic_id)
 }
