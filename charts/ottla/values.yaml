@@ -77,7 +77,7 @@ readinessProbe: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 3}
 # Both limits are set, because a ResourceQuota may require them.
 resources:
   requests: {cpu: 10m, memory: 64Mi}
-  limits: {cpu: "1", memory: 128Mi}
+  limits: {cpu: "1", memory: 256Mi}
 
 serviceAccount:
   annotations: {}
