@@ -21,5 +21,15 @@ jobs:
     - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
       with: {persist-credentials: false}
     - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+    # Only libraries: a checkout gives the sources new times, so our programs are compiled again anyway.
+    - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: |
+          ~/.cargo/registry
+          target/*/.fingerprint
+          target/*/build
+          target/*/deps/lib*
+          target/*/deps/*.d
+        key: macos-${{ hashFiles('Cargo.lock', 'Cargo.toml', '.github/workflows/tests.yaml') }}
     - run: cargo test --locked
     - run: cargo demo

@@ -17,8 +17,14 @@ jobs:
   verify:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
+    env:
+      CACHED_PATHS: |
+        ~/.cache/ottla
+        /usr/local/cargo/registry
+      # A repository's caches may have 10 GB in all, so the nightly jobs save none of their own.
+      SAVES_CACHE: ${{ github.ref == 'refs/heads/main' && inputs.arguments == '' }}
     container:
-      image: docker.io/library/rust:1.95-bookworm
+      image: docker.io/library/rust:1.95-bookworm@sha256:6258907abe69656e41cd992e0b705cdcfabcbbe3db374f92ed2d47121282d4a1
       # The stages create network namespaces, cgroups and loop devices.
       options: --privileged --cgroupns=host --volume /dev:/dev
     steps:
@@ -29,16 +35,20 @@ jobs:
       with: {go-version: "1.26", cache: false}
     - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
       with: {node-version: 20}
+    - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      with: {micromamba-version: 2.0.5-0, init-shell: none}
     - name: Install the other toolchains
       run: |
         apt-get update
         apt-get install --yes --no-install-recommends cmake maven openjdk-17-jdk-headless python3-dev python3-venv
-        cd "$RUNNER_TEMP"
-        curl --fail --location --output micromamba.tar.bz2 https://conda.anaconda.org/conda-forge/linux-64/micromamba-2.0.5-0.tar.bz2
-        sha256sum --check <<<"bfc2e3a414d651af7508c49998a12b5cf3c7029d56c5ef37c9a3248cd7faef78  micromamba.tar.bz2"
-        tar -xjf micromamba.tar.bz2 -C /usr/local bin/micromamba
     - name: Allow enough inotify instances for the Kubernetes nodes
       run: echo 4096 >/proc/sys/fs/inotify/max_user_instances
+    # A new key starts from nothing, because cargo never deletes the builds of earlier dependencies.
+    - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      id: cache
+      with:
+        path: ${{ env.CACHED_PATHS }}
+        key: verify-${{ hashFiles('Cargo.lock', 'Cargo.toml', '.github/workflows/verify.yaml') }}
     - name: Run the stages
       env:
         ARGUMENTS: ${{ inputs.arguments }}
@@ -46,3 +56,10 @@ jobs:
         git config --global --add safe.directory '*'
         read -ra arguments <<<"$ARGUMENTS"
         .ci/run "${arguments[@]}"
+    - name: Leave the incremental state out of the cache
+      run: rm -rf ~/.cache/ottla/target/debug/incremental
+    - uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      if: env.SAVES_CACHE == 'true' && steps.cache.outputs.cache-hit != 'true'
+      with:
+        path: ${{ env.CACHED_PATHS }}
+        key: ${{ steps.cache.outputs.cache-primary-key }}

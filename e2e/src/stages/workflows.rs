@@ -165,3 +165,15 @@ fn actions_are_pinned_by_hash() {
         assert!(revision.len() == 40 && revision.bytes().all(|byte| byte.is_ascii_hexdigit()), "{action}");
     }
 }
+
+#[test]
+fn the_image_of_the_jobs_is_pinned_by_digest() {
+    let image = jobs(VERIFY)["verify"]["container"]["image"].take();
+    assert!(Regex::new("@sha256:[0-9a-f]{64}$").unwrap().is_match(image.as_str().unwrap()), "{image}");
+}
+
+/// Another run could have put anything into a cache.
+#[test]
+fn what_is_published_is_built_without_a_cache() {
+    assert!(!RELEASE.contains("actions/cache"));
+}
