@@ -4,6 +4,7 @@ pub mod browser;
 pub mod bucket;
 pub mod cluster;
 pub mod images;
+pub mod metrics;
 pub mod pages;
 pub mod prometheus_operator;
 pub mod resources;

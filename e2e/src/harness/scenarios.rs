@@ -15,6 +15,7 @@ pub mod upgrades;
 pub mod users;
 pub mod volumes;
 pub mod writer;
+pub mod zones;
 
 use std::fs;
 use std::process::Command;

@@ -5,6 +5,7 @@ pub mod accounting;
 pub mod applications;
 pub mod commands;
 pub mod new_features;
+pub mod optional_features;
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -36,7 +37,7 @@ pub const TICKS: &str = "shop.ticks";
 pub type Step = (&'static str, fn(&mut Shop) -> Result<()>);
 
 pub const CREATED: Step = ("all resources become ready, and records move to the bucket", created);
-pub const RESTORED: Step = ("a restore from the bucket has the same records", restored);
+pub const RESTORED: Step = ("a restore from the bucket has the same records and CAs", restored);
 
 pub struct Shop<'a> {
     pub lab: &'a Lab<'a>,
@@ -191,5 +192,16 @@ fn restored(shop: &mut Shop) -> Result<()> {
     spec["restore"] = json!({"point": next_point(lab, CLUSTER)?});
     apply(lab, "KafkaCluster", "drill", &spec)?;
     lab.wait_ready("kafkacluster/drill")?;
-    accounting::check_copy(lab, "drill")
+    accounting::check_copy(lab, "drill")?;
+
+    let original = listener_cas(lab, CLUSTER)?;
+    ensure!(listener_cas(lab, "kafkacluster/drill")? == original, "the restored cluster has another CA");
+    Ok(())
+}
+
+fn listener_cas(lab: &Lab, cluster: &str) -> Result<String> {
+    let path = r#"-o=jsonpath={.status.listeners[?(@.name=="external")].certificates}"#;
+    let certificates = lab.kubectl(&["get", cluster, path])?;
+    ensure!(certificates.contains("BEGIN CERTIFICATE"), "the status of {cluster} has no CA");
+    Ok(certificates)
 }

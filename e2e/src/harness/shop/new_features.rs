@@ -1,134 +1,88 @@
-//! Switches on the optional features of 0.4.0, in both clusters, and checks that each feature has its effect.
+//! Switches the features that the previous release lacks on and off, in both clusters, and checks their effects.
 
-use std::fs;
+use anyhow::{Result, ensure};
+use serde_json::{Value, json};
 
-use anyhow::{Context as _, Result, ensure};
-use serde_json::json;
-
-use super::commands::records;
-use super::{CLUSTER, INVOICES, MAIN, STANDBY, Shop, Step, TICKS};
-use crate::harness::lab::resources::{apply, patch};
-use crate::harness::lab::{Lab, NAMESPACE, text};
-use crate::harness::ottla::login::Login;
-use crate::harness::scenarios::secure::entry;
+use super::{CLUSTER, INVOICES, MAIN, ORDERS, STANDBY, Shop, Step};
+use crate::harness::lab::resources::patch;
+use crate::harness::lab::{Lab, metrics};
+use crate::harness::scenarios::zones;
 use crate::harness::wait::eventually;
 
-pub const ENABLED: Step = ("the optional features are switched on, and work", enabled);
+pub const ENABLED: Step = ("this release's features are switched on, and work", enabled);
+pub const DISABLED: Step = ("they are switched off, as the manual says for a rollback", disabled);
 
-const QUEUE: &str = "dlq.shipping";
-const ACCOUNT: &str = "reports";
+const LEADER_ZONE: &str = "zone-2";
+/// The shop writes so little that all of it would travel directly.
+const PACK_MIN_BYTES: &str = "ottla.transport.pack.min.bytes";
 
 fn enabled(shop: &mut Shop) -> Result<()> {
     let lab = shop.lab;
-    for cluster in [STANDBY, MAIN] {
-        change_cluster(lab, cluster)?;
-    }
-    shop.settle()?;
-
-    for cluster in [STANDBY, MAIN] {
-        add_dead_letter_queue(lab, cluster)?;
-    }
-    add_service_account(lab)?;
-    shop.settle()?;
-
-    check_fsync(lab).context("durability")?;
-    check_policy(lab).context("the topic policy")?;
-    check_service_account(lab).context("the ServiceAccount")?;
-    eventually("an audit event of that login", || check_audit_log(lab))?;
-    eventually("a dead letter", || check_dead_letters(lab))?;
-
-    // Only an immutable point can be pinned.
-    lab.as_admin(MAIN, "backups create --pin upgraded")?;
-    lab.as_admin(MAIN, "acls add --deny shop --operation all --topic * --host 192.0.2.0/24")?;
-    Ok(())
-}
-
-fn change_cluster(lab: &Lab, cluster: &str) -> Result<()> {
-    let resource = format!("kafkacluster/{cluster}");
-    let mut listeners = lab.get(&resource)?["spec"]["listeners"].take();
-    listeners.as_array_mut().context("the cluster has no listeners")?.push(json!({
-        "name": "accounts",
-        "port": 9096,
-        "type": "nodeport",
-        "tls": true,
-        "authentication": {"type": "service-account"},
-    }));
+    let key = json!({"key": "the key of the backups in this test"});
+    let secret =
+        json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "backup-key"}, "stringData": key});
+    lab.apply(&secret.to_string())?;
 
     let spec = json!({
-        "features": {"metadata.version": 33, "share.version": 2, "ottla.remote.version": 2},
-        "durability": "Fsync",
-        "audit": {"events": ["Changes", "Logins", "Denials", "Access"]},
-        "topicPolicies": [{"name": "shop", "prefixes": ["shop."], "partitions": {"max": 12}}],
-        "listeners": listeners,
+        "rack": {"topologyKey": "topology.kubernetes.io/zone"},
+        "bucketTransport": {},
+        "remoteStorage": {"secretBackupKey": {"secretName": "backup-key"}},
+        "config": {PACK_MIN_BYTES: 1},
     });
-    patch(lab, &resource, &spec)
+    patch_clusters(lab, &spec)?;
+    shop.settle()?;
+
+    patch_config(lab, ORDERS, &json!({"ottla.transport": "bucket"}))?;
+    patch_config(lab, INVOICES, &json!({"ottla.transport": "bucket", "ottla.leader.zone": LEADER_ZONE}))?;
+    shop.settle()?;
+
+    lab.wait(CLUSTER, "condition=SecretsBackedUp")?;
+    lab.wait(CLUSTER, "condition=ClientZonesReady")?;
+    zones::elect_leaders_in(LEADER_ZONE, INVOICES, &|words| lab.as_admin(MAIN, words))?;
+    wait_for_transport(lab, ORDERS)?;
+    wait_for_transport(lab, INVOICES)
 }
 
-fn add_dead_letter_queue(lab: &Lab, cluster: &str) -> Result<()> {
-    let config = json!({"errors.deadletterqueue.group.enable": true});
-    let topic = json!({"cluster": cluster, "topicName": QUEUE, "partitions": 1, "config": config});
-    apply(lab, "KafkaTopic", &format!("{cluster}-queue"), &topic)?;
+/// Follows "Going back" in `docs/concepts/zones.md`, and "Roll back" in `docs/operations/upgrade.md`.
+fn disabled(shop: &mut Shop) -> Result<()> {
+    let lab = shop.lab;
+    for topic in [ORDERS, INVOICES] {
+        patch_config(lab, topic, &json!({"ottla.transport": null, "ottla.leader.zone": null}))?;
+    }
 
-    let config = json!({
-        "share.auto.offset.reset": "earliest",
-        "errors.deadletterqueue.topic.name": QUEUE,
-        "errors.deadletterqueue.copy.record.enable": true,
+    let spec = json!({
+        "bucketTransport": null,
+        "remoteStorage": {"secretBackupKey": null},
+        "config": {PACK_MIN_BYTES: null},
     });
-    let group = json!({"cluster": cluster, "groupId": "shop.shipping", "config": config});
-    apply(lab, "KafkaGroup", &format!("{cluster}-shipping"), &group)
-}
+    patch_clusters(lab, &spec)?;
+    shop.settle()?;
 
-fn add_service_account(lab: &Lab) -> Result<()> {
-    lab.kubectl(&["create", "serviceaccount", ACCOUNT])?;
-    let acl = json!({"resource": {"type": "topic", "name": TICKS}, "operations": ["Read"]});
-    let user = json!({
-        "cluster": MAIN,
-        "listener": "accounts",
-        "authentication": {"type": "service-account", "serviceAccountName": ACCOUNT},
-        "authorization": {"type": "simple", "acls": [acl]},
-    });
-    apply(lab, "KafkaUser", ACCOUNT, &user)
-}
-
-fn check_fsync(lab: &Lab) -> Result<()> {
-    let configs = lab.as_admin(MAIN, "configs describe broker 0 --all")?;
-    let line = configs.lines().find(|line| line.contains("ottla.durability"));
-    ensure!(line.is_some_and(|line| line.contains("fsync")), "the broker has {line:?}");
+    for cluster in [STANDBY, MAIN] {
+        zones::wait_until_removed(&[ORDERS, INVOICES], &|words| lab.as_admin(cluster, words))?;
+    }
     Ok(())
 }
 
-fn check_policy(lab: &Lab) -> Result<()> {
-    let created = lab.as_admin(MAIN, "topics create shop.wide --partitions=13");
-    let refusal = created.err().context("a topic with too many partitions was created")?.to_string();
-    ensure!(refusal.contains("violates policy 'shop'"), "{refusal}");
-    Ok(())
+/// Waits until followers in `main` get further records of a topic through the bucket.
+pub fn wait_for_transport(lab: &Lab, topic: &str) -> Result<()> {
+    let series = format!("ottla_transport_bytes_total{{topic=\"{topic}\"}}");
+    let carried_bytes = || {
+        let pods = lab.get_list("pods", "ottla.dev/cluster=main,ottla.dev/pool")?;
+        metrics::sum(&pods, &[&series])
+    };
+
+    let before = eventually("the brokers' metrics", carried_bytes)?;
+    eventually(&format!("the bucket to carry records of {topic}"), || {
+        ensure!(carried_bytes()? > before, "it has carried {before} bytes, and no more");
+        Ok(())
+    })
 }
 
-fn check_service_account(lab: &Lab) -> Result<()> {
-    let audience = lab.kubectl(&["get", CLUSTER, "-o=jsonpath={.status.listeners[*].audience}"])?;
-    let token = lab.context.scratch("token")?.join("token");
-    fs::write(&token, lab.kubectl(&["create", "token", ACCOUNT, "--audience", &audience])?)?;
-
-    let mut properties = entry(lab, ACCOUNT, "client.properties")?;
-    properties += &format!("\nsasl.oauthbearer.token.endpoint.url=file:{}\n", token.display());
-    let topics = Login::new(lab.context, &properties)?.ottla(&["topics", "list"], "")?;
-    ensure!(topics.contains(TICKS) && !topics.contains(INVOICES), "it sees these topics:\n{topics}");
-    Ok(())
+fn patch_clusters(lab: &Lab, spec: &Value) -> Result<()> {
+    [STANDBY, MAIN].iter().try_for_each(|cluster| patch(lab, &format!("kafkacluster/{cluster}"), spec))
 }
 
-fn check_audit_log(lab: &Lab) -> Result<()> {
-    let log = lab.kubectl(&["logs", "--selector=ottla.dev/cluster=main,ottla.dev/pool", "--tail=-1"])?;
-    let principal = format!("system:serviceaccount:{NAMESPACE}:{ACCOUNT}");
-    let is_login = |line: &str| line.contains(r#""class_uid":3002"#) && line.contains(&principal);
-    ensure!(log.lines().any(is_login), "no node has logged it");
-    Ok(())
-}
-
-fn check_dead_letters(lab: &Lab) -> Result<()> {
-    let letters = records(lab, MAIN, QUEUE)?;
-    ensure!(!letters.is_empty(), "{QUEUE} is empty");
-
-    let accepted = letters.iter().find(|letter| !text(letter, "/key").ends_with("00"));
-    ensure!(accepted.is_none(), "shipping has not rejected {accepted:?}");
-    Ok(())
+fn patch_config(lab: &Lab, topic: &str, config: &Value) -> Result<()> {
+    patch(lab, &format!("kafkatopic/{topic}"), &json!({"config": config}))
 }

@@ -1,9 +1,10 @@
 //! The stage `endurance`: the [`shop`] runs for half an hour with the optimised programs, under memory limits and a
 //! steady load, and suffers a random fault each minute.
 //!
-//! No acknowledged record may be lost, and memory, file descriptors and the bucket must level off. The first third of
-//! the run is a warm-up, in which the retention begins to delete. The other two thirds are compared. A restart would
-//! hide a leak, so after the warm-up no fault restarts a process that is measured.
+//! No acknowledged record may be lost, the bucket transport must resume after each fault, and memory, file descriptors
+//! and the bucket must level off. The first third of the run is a warm-up, in which the retention begins to delete. The
+//! other two thirds are compared. A restart would hide a leak, so after the warm-up no fault restarts a process that is
+//! measured.
 //!
 //! `OTTLA_SEED` repeats the order of the faults.
 
@@ -25,15 +26,21 @@ use crate::harness::programs::Build;
 use crate::harness::scenarios::{self, links, runner};
 use crate::harness::shop::applications::Application;
 use crate::harness::shop::{
-    self, INVOICES, LINK, MAIN, ORDERS, STANDBY, Shop, Step, accounting, new_features,
+    self, INVOICES, LINK, MAIN, ORDERS, STANDBY, Shop, Step, accounting, new_features, optional_features,
 };
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::wait::eventually;
 
 const MINUTE: Duration = Duration::from_secs(60);
 
-const BEFORE: &[Step] =
-    &[shop::CREATED, ("memory limits and a short retention are set", limited), new_features::ENABLED];
+const CLICKS: &str = "shop.clicks";
+
+const BEFORE: &[Step] = &[
+    shop::CREATED,
+    optional_features::ENABLED,
+    new_features::ENABLED,
+    ("memory limits and a short retention are set", limited),
+];
 const AFTER: &[Step] = &[
     ("the applications finish", |shop| shop.stop_writers()),
     accounting::CHECKED,
@@ -94,8 +101,9 @@ fn limited(shop: &mut Shop) -> Result<()> {
         "retention.ms": bucket::RETENTION.as_millis(),
         "local.retention.ms": 20_000,
         "segment.ms": 10_000,
+        "ottla.transport": "bucket",
     });
-    apply(lab, "KafkaTopic", "shop.clicks", &json!({"cluster": MAIN, "partitions": 6, "config": config}))?;
+    apply(lab, "KafkaTopic", CLICKS, &json!({"cluster": MAIN, "partitions": 6, "config": config}))?;
     shop.settle()
 }
 
@@ -118,6 +126,7 @@ fn endure(shop: &mut Shop, seed: u64, minute_count: usize, checks: &mut Checks) 
 
         writer.check_running()?;
         reader.check_running()?;
+        new_features::wait_for_transport(shop.lab, CLICKS)?;
         checks.check(name, readings::check_no_oom_kill(shop.lab));
         Ok(())
     };

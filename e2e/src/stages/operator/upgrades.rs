@@ -5,7 +5,7 @@ use anyhow::Result;
 use crate::harness::context::Context;
 use crate::harness::packaging::previous;
 use crate::harness::scenarios::runner::{self, LARGE_CLUSTER, scenario};
-use crate::harness::scenarios::upgrades;
+use crate::harness::scenarios::{upgrades, zones};
 use crate::harness::tally::Tally;
 
 pub fn run(context: &Context) -> Result<Tally> {
@@ -20,8 +20,10 @@ pub fn run(context: &Context) -> Result<Tally> {
             upgrades::previous_operator_upgraded,
         ),
         scenario("all nodes are upgraded; a feature level is a separate step", upgrades::nodes_upgraded),
+        scenario("clients' zones and a leader zone are switched on", zones::switched_on),
+        scenario("they are switched off, as the manual says for a rollback", zones::switched_off),
         scenario(
-            "they are downgraded with that level, and keep their share group",
+            "the nodes are downgraded with that level, and keep their share group",
             upgrades::nodes_downgraded,
         ),
         scenario(

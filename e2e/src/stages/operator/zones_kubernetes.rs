@@ -1,20 +1,19 @@
 //! The stage `zones-kubernetes`: one field and one topic config keep an unchanged application's records out of the network
 //! between three zones.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::Ipv4Addr;
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
-use crate::harness::clients::http;
 use crate::harness::clients::in_zones::{Application, PARTITION_COUNT, TOPIC, Tuning};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::Version;
 use crate::harness::lab::bucket::{start_minio, storage};
 use crate::harness::lab::resources::{apply, patch};
-use crate::harness::lab::{Lab, text};
+use crate::harness::lab::{Lab, metrics, text};
 use crate::harness::scenarios::{installs, runner};
 use crate::harness::servers::minio::{ACCESS_KEY, BUCKET, Minio, SECRET_KEY};
 use crate::harness::tally::Tally;
@@ -132,16 +131,5 @@ fn start_application(lab: &Lab, pods: &[Value]) -> Result<Application> {
 
 /// The bytes that have crossed zones, or may have.
 fn paid_bytes(pods: &[Value]) -> Result<f64> {
-    let mut sum = 0.0;
-    for pod in pods {
-        let metrics = http::get(SocketAddr::new(text(pod, "/status/podIP").parse()?, 9404), "/metrics")?;
-        for line in metrics.lines() {
-            if line.starts_with("ottla_cross_zone_bytes_total{")
-                || line.starts_with("ottla_unknown_zone_bytes_total{")
-            {
-                sum += line.rsplit(' ').next().unwrap_or_default().parse::<f64>()?;
-            }
-        }
-    }
-    Ok(sum)
+    metrics::sum(pods, &["ottla_cross_zone_bytes_total{", "ottla_unknown_zone_bytes_total{"])
 }

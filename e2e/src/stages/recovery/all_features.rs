@@ -1,5 +1,5 @@
-//! The stage `all-features`: the [`shop`] is installed with the previous release. Under load, it is upgraded, and goes
-//! through changes and disasters. Every acknowledged record is accounted for.
+//! The stage `all-features`: the [`shop`] is installed with the previous release. Under load, it is upgraded, rolled
+//! back and upgraded again, and goes through changes and disasters. Every acknowledged record is accounted for.
 
 use std::fs;
 
@@ -17,7 +17,7 @@ use crate::harness::scenarios::{runner, upgrades};
 use crate::harness::shop::commands::{as_user, records};
 use crate::harness::shop::{
     self, CLUSTER, CONNECTOR, INVOICES, LINK, MAIN, ORDERS, STANDBY, Shop, Step, TICKS, accounting,
-    new_features,
+    new_features, optional_features,
 };
 use crate::harness::tally::Tally;
 use crate::harness::wait::eventually;
@@ -26,8 +26,13 @@ const LINK_BACK: &str = "kafkamirrorlink/back";
 
 const STEPS: &[Step] = &[
     shop::CREATED,
+    optional_features::ENABLED,
     ("an operator upgrade restarts no container", operator_upgraded),
     ("the nodes, the registries and the link's workers are upgraded", upgraded),
+    new_features::ENABLED,
+    new_features::DISABLED,
+    ("the nodes are rolled back, and continue their backup", rolled_back),
+    ("they are upgraded again", |shop| set_image(shop, &image::reference())),
     new_features::ENABLED,
     ("a topic is deleted by mistake, and restored with its groups", topic_restored),
     ("a rolling restart", restarted),
@@ -66,21 +71,37 @@ fn operator_upgraded(shop: &mut Shop) -> Result<()> {
 /// Follows `docs/operations/upgrade.md`. For a while, the link copies between clusters of different releases.
 fn upgraded(shop: &mut Shop) -> Result<()> {
     let current = image::reference();
-    for cluster in [STANDBY, MAIN] {
-        patch(shop.lab, &format!("kafkacluster/{cluster}"), &json!({"image": current}))?;
-        shop.settle()?;
-    }
+    set_image(shop, &current)?;
 
     shop.lab.kubectl(&["delete", "deployment/dr-mirror"])?;
     eventually("the new image", || check_images(shop.lab, &current))?;
     shop.settle()
 }
 
-fn check_images(lab: &Lab, expected: &str) -> Result<()> {
-    for pods in ["ottla.dev/pool", "ottla.dev/mirror-link", "app.kubernetes.io/name=ottla-registry"] {
-        let images = lab.kubectl(&["get", "pods", "-l", pods, "-o=jsonpath={.items[*].spec..image}"])?;
-        ensure!(images.split(' ').all(|image| image == expected), "the pods with {pods} have '{images}'");
+/// The previous release finds this one's objects in the bucket and its files on the volumes.
+fn rolled_back(shop: &mut Shop) -> Result<()> {
+    set_image(shop, &image::with_tag(previous::TAG))?;
+
+    shop.lab.as_admin(MAIN, "backups create --pin rolled-back").map(drop)
+}
+
+/// Changes the image of the nodes, one cluster at a time.
+fn set_image(shop: &mut Shop, image: &str) -> Result<()> {
+    for cluster in [STANDBY, MAIN] {
+        patch(shop.lab, &format!("kafkacluster/{cluster}"), &json!({"image": image}))?;
+        shop.settle()?;
     }
+    check_image(shop.lab, "ottla.dev/pool", image)
+}
+
+fn check_images(lab: &Lab, expected: &str) -> Result<()> {
+    let selectors = ["ottla.dev/pool", "ottla.dev/mirror-link", "app.kubernetes.io/name=ottla-registry"];
+    selectors.iter().try_for_each(|pods| check_image(lab, pods, expected))
+}
+
+fn check_image(lab: &Lab, pods: &str, expected: &str) -> Result<()> {
+    let images = lab.kubectl(&["get", "pods", "-l", pods, "-o=jsonpath={.items[*].spec..image}"])?;
+    ensure!(images.split(' ').all(|image| image == expected), "the pods with {pods} have '{images}'");
     Ok(())
 }
 
