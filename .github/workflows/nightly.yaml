@@ -34,12 +34,13 @@ jobs:
         - aws-iam keycloak service-accounts-lint secure kerberos-kubernetes service-accounts-kubernetes
         - failover slow-disks wan cluster full-disks memory-limits
         - mirror mirror-drill own-logs mirror-peers mirror-kubernetes tiered tiered-kubernetes
-        - backup backup-kubernetes all-features restores
+        - backup backup-kubernetes restores
+        - upgrades all-features
         - endurance
         - streams connect connectors connect-move connect-kubernetes
         - pipeline-lint pipeline pipeline-kubernetes health-checks alerts monitoring
         - crds reconciler topics users group-configs external-clusters kubernetes
-        - rolling-restart operator operator-kills upgrades registry-kubernetes console-kubernetes diagnostics-kubernetes
+        - rolling-restart operator operator-kills registry-kubernetes console-kubernetes diagnostics-kubernetes
         - beside-strimzi pods listeners shared-rules platforms
         - gitops gitops-lint pull-requests client-moves incidents
         - flux cert-manager newest-kubernetes

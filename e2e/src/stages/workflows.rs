@@ -21,16 +21,19 @@ const SETUP_MINUTES: u64 = 40;
 const STAGE_MINUTES: u64 = 20;
 /// The minutes to allow for the longer stages on two cores. They are extrapolated from the counts and the catalog's times.
 const LONG_STAGES: &[(&str, u64)] = &[
+    ("all-features", 50),
     ("compat-kafka-tests", 90),
     ("endurance", 90),
     ("flux", 40),
     ("fuzz", 70),
     ("histories", 60),
+    ("incidents", 40),
     ("install", 40),
     ("interleavings", 90),
     ("sim", 120),
     ("sim-links", 120),
     ("sim-mutations", 120),
+    ("upgrades", 30),
 ];
 
 fn jobs(workflow: &str) -> Value {
