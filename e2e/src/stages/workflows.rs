@@ -21,7 +21,7 @@ const SETUP_MINUTES: u64 = 40;
 const STAGE_MINUTES: u64 = 20;
 /// The minutes to allow for the longer stages on two cores. They are extrapolated from the counts and the catalog's times.
 const LONG_STAGES: &[(&str, u64)] = &[
-    ("all-features", 50),
+    ("all-features", 60),
     ("compat-kafka-tests", 90),
     ("endurance", 90),
     ("flux", 40),
