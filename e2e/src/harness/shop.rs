@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 use self::applications::Applications;
 use self::commands::records;
 use super::scenarios::links;
+use super::scenarios::secure::listener_cas;
 use crate::harness::lab::bucket::{next_point, start_minio};
 use crate::harness::lab::pages::Shell;
 use crate::harness::lab::resources::{apply, patch};
@@ -195,13 +196,7 @@ fn restored(shop: &mut Shop) -> Result<()> {
     accounting::check_copy(lab, "drill")?;
 
     let original = listener_cas(lab, CLUSTER)?;
+    ensure!(!original.is_empty(), "the status of {CLUSTER} has no CA");
     ensure!(listener_cas(lab, "kafkacluster/drill")? == original, "the restored cluster has another CA");
     Ok(())
-}
-
-fn listener_cas(lab: &Lab, cluster: &str) -> Result<String> {
-    let path = r#"-o=jsonpath={.status.listeners[?(@.name=="external")].certificates}"#;
-    let certificates = lab.kubectl(&["get", cluster, path])?;
-    ensure!(certificates.contains("BEGIN CERTIFICATE"), "the status of {cluster} has no CA");
-    Ok(certificates)
 }

@@ -120,7 +120,7 @@ pub fn authorities_are_separate(lab: &Lab) -> Result<()> {
     let nodes_ca = entry(lab, "secure-certificates", "authorities.pem")?;
     let user = entry(lab, "audit", "user.key")? + &entry(lab, "audit", "user.crt")?;
     let listener = entry(lab, "secure-listeners", "mutual.pem")?;
-    let listener_ca = listener_cas(lab)?.concat();
+    let listener_ca = listener_cas(lab, RESOURCE)?.concat();
 
     for (port, cas, accepted) in
         [(9090, &nodes_ca, &node), (9091, &nodes_ca, &node), (9095, &listener_ca, &user)]
@@ -151,11 +151,11 @@ pub fn listener_renewed(lab: &Lab) -> Result<()> {
 /// A client that took the bundle once is not disturbed by a new listener CA, and the old CA is dropped.
 pub fn listener_ca_replaced(lab: &Lab) -> Result<()> {
     let containers = containers(lab)?;
-    let old_ca = listener_cas(lab)?.concat();
+    let old_ca = listener_cas(lab, RESOURCE)?.concat();
     let old = entry(lab, "secure-listeners", "external.pem")?;
     lab.kubectl(&["annotate", RESOURCE, "ottla.dev/replace-listener-ca=1"])?;
     wait::until_slowly("the user's Secret to have both CAs", LIMIT, || {
-        let cas = listener_cas(lab)?;
+        let cas = listener_cas(lab, RESOURCE)?;
         let given = entry(lab, "shop", "ca.crt")?;
         Ok((cas.len() == 2 && cas.iter().all(|ca| given.contains(ca))).then_some(()))
     })?;
@@ -322,9 +322,9 @@ pub fn entry(lab: &Lab, secret: &str, key: &str) -> Result<String> {
     Ok(String::from_utf8(BASE64_STANDARD.decode(encoded)?)?)
 }
 
-/// The CAs of the listener `external`, as the status lists them.
-fn listener_cas(lab: &Lab) -> Result<Vec<String>> {
-    let cluster = lab.get(RESOURCE)?;
+/// The CAs of a cluster's listener `external`, as the status lists them.
+pub fn listener_cas(lab: &Lab, resource: &str) -> Result<Vec<String>> {
+    let cluster = lab.get(resource)?;
     let listeners = cluster["status"]["listeners"].as_array().context("no listeners")?;
     let external = listeners.iter().find(|listener| listener["name"] == "external").context("no listener")?;
     Ok(serde_json::from_value(external["certificates"].clone())?)

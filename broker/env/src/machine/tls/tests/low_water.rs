@@ -26,6 +26,7 @@ fn a_request_that_trickles_in_takes_few_reads_and_is_complete() {
             let mut piece = [0; 1009];
             while let Ok(count @ 1..) = from_client.read(&mut piece).await {
                 to_server.write_all(&piece[..count]).await.unwrap();
+                // This sleep makes the line slow; it waits for nothing.
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
         });
