@@ -37,14 +37,22 @@ pub enum Build {
     Profiling,
     /// Fully optimised and statically linked: what is released and measured.
     Release,
+    /// Fully optimised, with assertions: the simulators in long runs.
+    Simulation,
 }
 
 impl Build {
-    fn profile(self) -> &'static str {
+    /// The build of the simulators. Only the many seeds of `--full` repay the time that optimising takes.
+    pub fn for_simulators(context: &Context) -> Build {
+        if context.full() { Build::Simulation } else { Build::Dev }
+    }
+
+    pub fn profile(self) -> &'static str {
         match self {
             Build::Dev => "dev",
             Build::Profiling => "profiling",
             Build::Release => "release",
+            Build::Simulation => "sim",
         }
     }
 
@@ -57,7 +65,7 @@ impl Build {
             Build::Release => cargo
                 .args(PROGRAMS.iter().flat_map(|(_, package)| ["--package", package]))
                 .args(["--package", "ottla-relay", "--no-default-features", "--features", RELEASE_FEATURES]),
-            Build::Dev | Build::Profiling => cargo.arg("--workspace"),
+            Build::Dev | Build::Profiling | Build::Simulation => cargo.arg("--workspace"),
         };
         cargo.args(names.iter().flat_map(|name| ["--bin", name]));
 

@@ -23,7 +23,7 @@ pub struct Simulator(PathBuf);
 impl Simulator {
     /// Builds it with assertions, because the deliberate mistakes are compiled out without them.
     pub fn build(context: &Context) -> Result<Simulator> {
-        Ok(Simulator(Build::Dev.run(context, &[PROGRAM])?.join(PROGRAM)))
+        Ok(Simulator(Build::for_simulators(context).run(context, &[PROGRAM])?.join(PROGRAM)))
     }
 
     pub fn run(&self, seeds_count: u64, arguments: &[&str]) -> Result<Output> {

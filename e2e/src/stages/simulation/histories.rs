@@ -54,7 +54,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let seeds = ["--seeds", &seed_count.to_string(), "--first-seed", &first_seed.to_string()];
     println!("  {PROGRAM} histories {}", seeds.join(" "));
 
-    let program = Build::Dev.run(context, &[PROGRAM])?.join(PROGRAM);
+    let program = Build::for_simulators(context).run(context, &[PROGRAM])?.join(PROGRAM);
     let output = process::run(PROGRAM, Command::new(&program).arg("histories").args(seeds), LIMIT)?;
     let mut checks = Checks::new();
     checks.add(check(&output, seed_count, &REQUIRED_COUNTS)?);

@@ -53,7 +53,7 @@ struct Summary {
 /// Every seed is a check, and so is each minimum count.
 pub fn run(context: &Context) -> Result<Tally> {
     let size = context.by_depth(SHORT, FULL, SOAK);
-    let program = Build::Dev.run(context, &[PROGRAM])?.join(PROGRAM);
+    let program = Build::for_simulators(context).run(context, &[PROGRAM])?.join(PROGRAM);
     let mut checks = Checks::new();
     let (first, summary) = seeds(&mut checks, &mut Command::new(&program), size.seeds)?;
     println!("  {:?}", summary.counts);

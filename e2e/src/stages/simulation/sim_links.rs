@@ -6,14 +6,15 @@ use anyhow::Result;
 
 use crate::harness::context::Context;
 use crate::harness::process;
+use crate::harness::programs::Build;
 use crate::harness::tally::Tally;
 use crate::harness::toolchains::cargo::{LIMIT, count_tests_within};
 
-/// At 30 seconds a seed, `--full` takes more than an hour, and `--soak` more than eight.
+/// The seeds of `--soak` take hours.
 const SEEDS_LIMIT: Duration = Duration::from_secs(24 * 3600);
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let test = ["test", "--test", "links"];
+    let test = ["test", "--profile", Build::for_simulators(context).profile(), "--test", "links"];
     process::run_visibly("cargo test --no-run", context.cargo(&test).arg("--no-run"), LIMIT)?;
     let seeds = context.by_depth("10", "150", "1000");
     count_tests_within(
