@@ -28,13 +28,17 @@ const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 /// Records that each codec's producer writes.
 const RECORDS: u64 = 4_000;
 
-/// Both directions: written by us and opened by Apache Kafka, and the other way round.
+/// Each broker opens what the other has written. With `--full`, Apache Kafka also formats the volume, and the brokers
+/// exchange moved logs and a mirror topic.
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let ours = context.broker_kind();
     let volume = open_by_both(context, &mut checks, ours, Kind::Kafka)?;
     check_files(context.kafka()?, &mut checks, &format!("{ours} then kafka"), &volume)?;
     check_damage(context, &mut checks, &volume)?;
+    if !context.full() {
+        return Ok(checks.tally());
+    }
 
     let volume = open_by_both(context, &mut checks, Kind::Kafka, ours)?;
     check_files(context.kafka()?, &mut checks, &format!("kafka then {ours}"), &volume)?;

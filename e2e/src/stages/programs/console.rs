@@ -13,6 +13,11 @@ use crate::harness::toolchains::{npm, require};
 
 const LIMIT: Duration = Duration::from_secs(600);
 const SOURCES: &str = "e2e/programs/console";
+/// Between them, these open the pages, change a cluster and show what is wrong with one.
+const GATE_SUITES: [&str; 3] = ["pages", "actions", "problems"];
+/// What `--full` adds.
+const DEEP_SUITES: [&str; 8] =
+    ["records", "schemas", "connect", "logins", "awkward", "hardships", "tiered", "backup"];
 
 pub fn run(context: &Context) -> Result<Tally> {
     // Beside `ottla`, where `up` finds them.
@@ -45,25 +50,9 @@ pub fn run(context: &Context) -> Result<Tally> {
 
     let chromium = require::find("chromium").context("chromium is not on the PATH")?;
     let connect = Kafka::fetch("connect-jars", &context.root().join("e2e/programs/connect/pom.xml"))?;
-    let suites: &[&str] = if context.full() {
-        &[
-            "pages",
-            "records",
-            "actions",
-            "schemas",
-            "problems",
-            "connect",
-            "logins",
-            "awkward",
-            "hardships",
-            "tiered",
-            "backup",
-        ]
-    } else {
-        &["pages", "records", "actions", "schemas", "problems", "connect"]
-    };
+    let deep_suites: &[&str] = if context.full() { &DEEP_SUITES } else { &[] };
 
-    for suite in suites {
+    for suite in GATE_SUITES.iter().chain(deep_suites) {
         let mut test = node();
         test.arg("--test-reporter=spec").arg(sources.join(format!("{suite}.test.js")));
         test.env("OTTLA", context.cli()?)

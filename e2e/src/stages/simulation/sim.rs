@@ -11,7 +11,7 @@ use crate::harness::simulator::{Simulator, hashes, verdicts};
 use crate::harness::tally::{Checks, Tally};
 
 /// How many seeds run twice, in separate processes.
-const SEEDS_AGAIN: u64 = 4;
+const SEEDS_AGAIN: u64 = 2;
 const SEEDS_AGAIN_FULL: u64 = 32;
 /// The minimum activity of every seed, below which it covers too little.
 const OPERATIONS_PER_SECOND_MIN: f64 = 100.0;
@@ -40,7 +40,7 @@ struct Summary {
 /// Checks each seed, that each seed did enough, and that seeds are deterministic.
 pub fn run(context: &Context) -> Result<Tally> {
     let simulator = Simulator::build(context)?;
-    let count = context.by_depth(40, 1_000, 20_000);
+    let count = context.by_depth(16, 1_000, 20_000);
     let again_count = if context.full() { SEEDS_AGAIN_FULL } else { SEEDS_AGAIN };
     let again = simulator.run(again_count, &[])?;
     let output = simulator.run(count, &[])?;
