@@ -216,7 +216,7 @@ async fn new_offsets(
     let mut partitions: BTreeSet<TopicPartition> = BTreeSet::new();
     match target {
         Target::File(plan) if !plan.contains_key(group) => {
-            print_error(&format!("No reset plan for group {group} found"))
+            print_error(&format!("No reset plan for group {group} found."))
         }
         Target::File(plan) => partitions.extend(plan[group].keys().cloned()),
         _ if options.reset.all_topics => partitions.extend(committed.keys().cloned()),
