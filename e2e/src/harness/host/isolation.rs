@@ -28,9 +28,17 @@ pub fn command() -> Command {
 }
 
 pub fn start_loopback() -> Result<()> {
+    ip("link set lo up")?;
+
+    // With AI_ADDRCONFIG, as librdkafka sets it, glibc resolves IPv4 names only if the machine has an IPv4 address other
+    // than 127.0.0.1.
+    ip("address add 127.0.0.2/8 dev lo")
+}
+
+fn ip(arguments: &str) -> Result<()> {
     let mut ip = Command::new("ip");
-    ip.args(["link", "set", "lo", "up"]);
-    process::run("ip", &mut ip, Duration::from_secs(60))?.success("ip link set lo up").map(drop)
+    ip.args(arguments.split(' '));
+    process::run("ip", &mut ip, Duration::from_secs(60))?.success(&format!("ip {arguments}")).map(drop)
 }
 
 /// Runs `download` so that the processes which it starts reach the package registries.
