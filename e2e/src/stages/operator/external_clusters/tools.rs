@@ -39,7 +39,11 @@ pub(super) fn console(external: &mut ExternalCluster<'_>) -> Result<()> {
     )?;
 
     for (page, pointer, part) in [
-        ("overview", "/health/level", "good"),
+        // Apache Kafka does not report its brokers' own problems, and what is unchecked is not shown as good.
+        ("overview", "/health/level", "info"),
+        ("overview", "/health/message", "All partitions are in sync"),
+        ("overview", "/problemCount", "1"),
+        ("overview", "/problems/0/reason", "BrokersUnknown"),
         ("topics?q=shown", "/rows/0/owner/kind", "KafkaTopic"),
         ("topic-configs?topic=shown", "", "retention.ms"),
         ("groups", "/rows", "Old_Group"),

@@ -44,7 +44,7 @@ pub(super) fn run(context: &Context, checks: &mut Checks) -> Result<()> {
     }
 
     let status = up.ottla(&["status"], "")?.stdout;
-    checks.that("no topic violates a policy", status.contains(" 0 violations"), &status);
+    checks.that("no topic violates a policy", status.contains("(0 violations)"), &status);
     up.stop(Signal::TERM)
 }
 
