@@ -127,9 +127,11 @@ pub fn repooled(lab: &Lab) -> Result<()> {
     let set = format!("statefulset/{CLUSTER}-guests");
     while_writing(lab, || {
         let started = Instant::now();
+        // Shares follow the size of the volumes. With more than the 10Gi of the other broker in its zone, the new one is
+        // due at least half of that zone's six replicas.
         patch(
             r#"[{"op":"add","path":"/spec/pools/-","value":{"name":"guests","roles":["broker"],"replicas":1,
-               "firstNodeId":200,"storage":{"size":"1Gi","volumes":2}}}]"#,
+               "firstNodeId":200,"storage":{"size":"6Gi","volumes":2}}}]"#,
         )?;
         wait::until_slowly("the new broker to get replicas", LIMIT, || {
             let listed = lab.ottla(CLUSTER, &["nodes", "list", "-o", "json"], "")?.stdout;
