@@ -11,7 +11,7 @@ defaults:
     shell: bash
 env:
   # The chart's image tag depends on the compiler, so both architectures need the same one.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 jobs:
   tests:

@@ -16,7 +16,7 @@ jobs:
     runs-on: macos-15
     timeout-minutes: 90
     env:
-      RUSTUP_TOOLCHAIN: 1.95.0
+      RUSTUP_TOOLCHAIN: 1.100.1
     steps:
     - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
       with: {persist-credentials: false}
@@ -26,10 +26,8 @@ jobs:
       with:
         path: |
           ~/.cargo/registry
-          target/*/.fingerprint
-          target/*/build
-          target/*/deps/lib*
-          target/*/deps/*.d
+          target/*/build/*
+          !target/*/build/ottla-*
         key: macos-${{ hashFiles('Cargo.lock', 'Cargo.toml', '.github/workflows/tests.yaml') }}
     - run: cargo test --locked
     - run: cargo demo

@@ -256,8 +256,8 @@ impl<E: Env> GroupMember<E> {
             generation_id: self.generation,
             member_id: self.member_id.clone(),
             group_instance_id: self.config.instance_id.clone().filter(|_| version >= 3),
-            protocol_type: Some(protocol::PROTOCOL_TYPE.to_owned()).filter(|_| version >= 5),
-            protocol_name: Some(assignor.clone()).filter(|_| version >= 5),
+            protocol_type: (version >= 5).then(|| protocol::PROTOCOL_TYPE.to_owned()),
+            protocol_name: (version >= 5).then(|| assignor.clone()),
             assignments: assignments.clone(),
         };
         let limit = self.config.rebalance_timeout + self.client.config().request_timeout;

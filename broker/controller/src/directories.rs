@@ -77,7 +77,7 @@ fn assign(
     let mut target = PartitionTarget::from_registration(partition);
     target.moved.push((broker.id, directory));
     target.isr.retain(|id| *id != broker.id || !is_lost || is_online && is_last_complete);
-    target.lost = Some(broker.id).filter(|_| is_lost);
+    target.lost = is_lost.then_some(broker.id);
     target.abandoned = target.lost;
 
     let can_lead =

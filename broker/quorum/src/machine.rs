@@ -506,8 +506,8 @@ impl Quorum {
     pub fn next_deadline(&self) -> Option<Instant> {
         let role = match &self.role {
             Role::Idle => None,
-            Role::Unattached { until } => Some(*until).filter(|_| self.may_campaign()),
-            Role::Resigned { until, .. } => Some(*until).filter(|_| !self.is_stopping),
+            Role::Unattached { until } => self.may_campaign().then_some(*until),
+            Role::Resigned { until, .. } => (!self.is_stopping).then_some(*until),
             Role::Prospective(ballot) | Role::Candidate(ballot) => Some(ballot.until),
             Role::Follower(follower) => Some(follower.until),
             Role::Leader(leader) => {

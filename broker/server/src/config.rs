@@ -228,8 +228,9 @@ fn node_config(
         connection_idle_max: entries.millis_or_never(broker_settings::CONNECTIONS_MAX_IDLE_MS),
         request_timeout: entries.millis(broker_settings::REQUEST_TIMEOUT_MS)?,
         retention_check_interval: entries.millis(broker_settings::LOG_RETENTION_CHECK_INTERVAL_MS)?,
-        first_retention_delay: Some(entries.millis(broker_settings::LOG_INITIAL_TASK_DELAY_MS)?)
-            .filter(|_| entries.is_given(INITIAL_DELAY)),
+        first_retention_delay: entries
+            .is_given(INITIAL_DELAY)
+            .then_some(entries.millis(broker_settings::LOG_INITIAL_TASK_DELAY_MS)?),
         log_dir_reserve_bytes: log_dir_reserve_bytes(entries)?,
         scrub_bytes_per_second: scrub_bytes_per_second(entries)?,
         produce_validation: produce_validation(entries)?,

@@ -15,11 +15,9 @@ impl TraceHash {
     /// This hash extended with `bytes`.
     #[must_use]
     pub fn with(self, bytes: &[u8]) -> Self {
-        let mut words = bytes.chunks_exact(8);
-        let whole = words.by_ref().fold(self, |hash, word| {
-            hash.with_word(u64::from_le_bytes(word.try_into().expect("a chunk has eight bytes")))
-        });
-        words.remainder().iter().fold(whole, |hash, byte| hash.with_word(u64::from(*byte)))
+        let (words, remainder) = bytes.as_chunks();
+        let whole = words.iter().fold(self, |hash, word| hash.with_word(u64::from_le_bytes(*word)));
+        remainder.iter().fold(whole, |hash, byte| hash.with_word(u64::from(*byte)))
     }
 
     fn with_word(self, word: u64) -> Self {

@@ -1,4 +1,4 @@
-version: franz-go 1.22.2
+version: franz-go 1.22.6
 about: A quick selection of the tests of its client package `kgo` that use a broker, with both group protocols.
 tests:
   - TestAddRemovePartitions

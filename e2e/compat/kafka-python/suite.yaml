@@ -1,4 +1,4 @@
-version: kafka-python 3.0.12
+version: kafka-python 3.0.13
 about: Its integration tests (`test/integration`) over a plaintext listener.
 tests:
   - test/integration/test_admin_integration.py

@@ -167,8 +167,9 @@ pub fn schemas() {
     }
 }
 
-/// The cluster of the target `conversations`, and its topic.
+/// The cluster of the target `conversations`.
 pub const CLUSTER_ID: &str = "MkU3OEVBNTcwNTJENDM2Qg";
+/// That cluster's topic.
 pub const TOPIC: &str = "t";
 
 /// The values that the node assigned before a conversation starts.

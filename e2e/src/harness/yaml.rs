@@ -33,7 +33,7 @@ fn options() -> serde_saphyr::Options {
     let mut options = serde_saphyr::Options::default();
     options.strict_booleans = true;
     options.leading_zero_numbers_as_strings = true;
-    options.underscored_numbers_as_strings = true;
+    options.allow_numeric_underscores = false;
     options.budget = None;
     options
 }

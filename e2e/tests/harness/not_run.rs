@@ -28,7 +28,7 @@ fn a_stage_that_cannot_run_is_listed_with_what_it_needs() {
     let (passed, output) = verify_without_go(&["layering", "compat-franz-go"], "");
     assert!(passed, "{output}");
     let listed = output.split_once("stages not run:\n  compat-franz-go: ").expect(&output).1;
-    assert!(listed.contains("install Go 1.26"), "{output}");
+    assert!(listed.contains("install Go 1.27"), "{output}");
     assert!(output.ends_with(" passed, 0 failed\n"), "{output}");
 }
 

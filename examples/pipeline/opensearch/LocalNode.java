@@ -1,15 +1,27 @@
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import org.opensearch.Version;
 import org.opensearch.common.settings.Settings;
 import org.opensearch.env.Environment;
 import org.opensearch.http.HttpServerTransport;
 import org.opensearch.node.Node;
-import org.opensearch.transport.Netty4Plugin;
+import org.opensearch.plugins.PluginInfo;
+import org.opensearch.transport.Netty4ModulePlugin;
 
 /** One OpenSearch node on loopback, without security. Its arguments are a directory and a port. */
 final class LocalNode extends Node {
   private LocalNode(Settings settings) {
-    super(new Environment(settings, null), List.of(Netty4Plugin.class), true);
+    var netty =
+        new PluginInfo(
+            "netty",
+            "the HTTP server",
+            Version.CURRENT.toString(),
+            Version.CURRENT,
+            "25",
+            Netty4ModulePlugin.class.getName(),
+            List.of(),
+            false);
+    super(new Environment(settings, null), List.of(netty), true);
   }
 
   public static void main(String[] arguments) throws Exception {

@@ -93,12 +93,14 @@ impl Console {
                 }
                 Err(error) => {
                     note(format!("cannot start the console: {error}"));
-                    drop(self);
-                    return std::future::pending().await;
+                    break;
                 }
             }
             env.sleep(RESTART_DELAY).await;
         }
+
+        drop(self);
+        std::future::pending().await
     }
 
     async fn start_when_needed(&self) -> Result<ChildProcess, UpError> {

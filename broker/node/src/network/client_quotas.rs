@@ -95,7 +95,7 @@ impl<E: Env> ClientQuotas<E> {
         apply: impl FnOnce(&Usage, &Quota<'_>) -> T,
     ) -> Option<T> {
         let table = self.table.load();
-        let principal = Some(request.requester.principal()).filter(|_| !is_exempt(request, kind))?;
+        let principal = (!is_exempt(request, kind)).then(|| request.requester.principal())?;
         let quota = table.as_ref()?.client_quota(kind, principal.name(), request.client_id())?;
         let usage = if kind == QuotaKind::ControllerMutations { &self.mutation_usage } else { &self.usage };
         Some(apply(usage, &quota))

@@ -89,7 +89,8 @@ impl ProducerState {
         check_header(bytes)?;
 
         let mut producers: BTreeMap<ProducerId, Box<ProducerEntry>> = BTreeMap::new();
-        for entry in bytes[HEADER_BYTES..].chunks_exact(ENTRY_BYTES).map(SnapshotEntry::decode) {
+        let (entries, _) = bytes[HEADER_BYTES..].as_chunks::<ENTRY_BYTES>();
+        for entry in entries.iter().map(|entry| SnapshotEntry::decode(entry)) {
             let mut producer = ProducerEntry {
                 last_timestamp: entry.timestamp,
                 coordinator_epoch: entry.coordinator_epoch,

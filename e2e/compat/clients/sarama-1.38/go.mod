@@ -1,6 +1,6 @@
 module ottla.dev/e2e/compat/clients/sarama-1.38
 
-go 1.26.0
+go 1.27.0
 
 require github.com/IBM/sarama v1.38.1
 

@@ -16,7 +16,7 @@ pub const LIBRARIES: [(&str, Build); 7] = [
     ("kafka-clients-3", Build::Java { cache: "kafka-clients-3-jars", pom: "java-3/pom.xml" }),
     ("librdkafka", Build::Python),
     ("franz-go", Build::Go { module: "../franz-go", source: "franz_go.go" }),
-    ("sarama-1.62", Build::Go { module: "../clients/sarama-1.62", source: "sarama.go" }),
+    ("sarama-1.63", Build::Go { module: "../clients/sarama-1.63", source: "sarama.go" }),
     ("sarama-1.38", Build::Go { module: "../clients/sarama-1.38", source: "sarama.go" }),
     ("kafka-python", Build::Python),
 ];

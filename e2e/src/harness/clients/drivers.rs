@@ -22,7 +22,7 @@ pub const CLIENTS: [(&str, Driver); 4] = [
     ("kafka-clients", Driver::Java),
     ("franz-go", Driver::Go("../franz-go", &["franz_go.go"])),
     ("sarama-1.38", Driver::Go("sarama-1.38", &["sarama.go", "scram.go"])),
-    ("sarama-1.62", Driver::Go("sarama-1.62", &["sarama.go", "scram.go"])),
+    ("sarama-1.63", Driver::Go("sarama-1.63", &["sarama.go", "scram.go"])),
 ];
 
 impl Driver {

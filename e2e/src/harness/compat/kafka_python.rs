@@ -14,7 +14,7 @@ use crate::harness::context::Context;
 use crate::harness::toolchains::require;
 use crate::harness::{cache, process};
 
-const VERSION: &str = "3.0.12";
+const VERSION: &str = "3.0.13";
 /// The pinned dependencies of the tests, and librdkafka's Python binding for `e2e/programs/clients`.
 const PACKAGES: [&str; 7] = [
     "pytest==9.2.0",
@@ -22,8 +22,8 @@ const PACKAGES: [&str; 7] = [
     "pytest-timeout==2.4.0",
     "lz4==4.4.5",
     "python-snappy==0.7.3",
-    "zstandard==0.25.0",
-    "confluent-kafka==2.16.1",
+    "zstandard==0.26.0",
+    "confluent-kafka==2.16.2",
 ];
 const LIMIT: Duration = Duration::from_secs(600);
 

@@ -10,69 +10,51 @@ use anyhow::{Context as _, Result, bail};
 use crate::harness::host::isolation;
 use crate::harness::{cache, process};
 
-/// A JDK 17 or later, including the compiler.
+/// A JDK 25 or later, including the compiler.
 pub fn java() -> Result<()> {
-    let hint = "a JDK 17 (Debian: openjdk-17-jdk-headless)";
-    on_path("java", "openjdk-17-jdk-headless")?;
-    on_path("javac", "openjdk-17-jdk-headless")?;
-    for program in ["java", "javac"] {
-        let output = version(program, &["-version"], hint)?;
-        if java_major(&output).is_none_or(|major| major < 17) {
-            bail!("{program} is too old, install {hint}: {output}");
-        }
-    }
-    Ok(())
+    let hint = "a JDK 25 or later (adoptium.net; Debian 12's is too old)";
+    at_least("java", "-version", &[25], hint)?;
+    at_least("javac", "-version", &[25], hint)
 }
 
-/// A JVM echoes variables such as `JAVA_TOOL_OPTIONS` before its version.
-fn java_major(output: &str) -> Option<u32> {
-    output.lines().filter(|line| !line.contains("Picked up ")).find_map(|line| numbers(line).first().copied())
-}
-
-/// Maven.
+/// Maven 3.10 or later.
 pub fn maven() -> Result<()> {
-    on_path("mvn", "maven")?;
-    version("mvn", &["-version"], "Maven (Debian: maven)").map(drop)
+    let hint = "Maven 3.10 or later (maven.apache.org; Debian 12's is too old)";
+    at_least("mvn", "-version", &[3, 10], hint)
 }
 
 /// The Go version that the modules here require.
 pub fn go() -> Result<()> {
-    let hint = "Go 1.26 or later (go.dev/dl; Debian's is too old)";
-    let output = version("go", &["version"], hint)?;
-    if numbers(&output) < vec![1, 26] {
-        bail!("go is too old, install {hint}: {output}");
-    }
-    Ok(())
+    at_least("go", "version", &[1, 27], "Go 1.27 or later (go.dev/dl; Debian 12's is too old)")
 }
 
-/// Python 3.11 with `venv`.
+/// Python 3.15 or later, with `venv`.
 pub fn python() -> Result<()> {
-    on_path("python3", "python3")?;
-    let hint = "Python 3.11 with venv (Debian: python3, python3-venv)";
-    let output = version("python3", &["--version"], hint)?;
-    if numbers(&output) < vec![3, 11] {
-        bail!("python3 is too old, install {hint}: {output}");
-    }
-
-    // Debian's `venv` cannot create an environment without the package python3-venv.
-    let probe = &["-c", "import venv, ensurepip"];
-    if version("python3", probe, hint).is_err() {
-        install(&["python3-venv"])?;
-    }
-
-    version("python3", probe, hint).map(drop)
+    let hint = "Python 3.15 or later with venv (python.org; Debian 12's is too old)";
+    at_least("python3", "--version", &[3, 15], hint)?;
+    version("python3", &["-c", "import venv, ensurepip"], hint).map(drop)
 }
 
-/// Node.js 20 or later, with npm.
+/// Node.js 26 or later, with npm.
 pub fn node() -> Result<()> {
-    on_path("node", "nodejs")?;
-    on_path("npm", "npm")?;
-    let hint = "Node.js 20 or later (nodejs.org)";
-    let output = version("node", &["--version"], hint)?;
-    if numbers(&output) < vec![20] {
-        bail!("node is too old, install {hint}: {output}");
+    let hint = "Node.js 26 or later with npm (nodejs.org; Debian 12's is too old)";
+    at_least("node", "--version", &[26], hint)?;
+    version("npm", &["--version"], hint).map(drop)
+}
+
+/// Fails unless `program`, called with `argument`, prints the version `oldest` or a later one.
+fn at_least(program: &str, argument: &str, oldest: &[u32], hint: &str) -> Result<()> {
+    let output = version(program, &[argument], hint)?;
+    if printed_version(&output).as_slice() < oldest {
+        bail!("{program} is too old, install {hint}: {output}");
     }
     Ok(())
+}
+
+/// A JVM echoes variables such as `JAVA_TOOL_OPTIONS` before the version of the program that it runs.
+fn printed_version(output: &str) -> Vec<u32> {
+    let lines = output.lines().filter(|line| !line.contains("Picked up "));
+    lines.map(numbers).find(|version| !version.is_empty()).unwrap_or_default()
 }
 
 /// cmake and C and C++ compilers.
@@ -258,8 +240,9 @@ mod tests {
 
     #[test]
     fn echoed_options_are_not_the_java_version() {
-        assert_eq!(java_major("Picked up JAVA_TOOL_OPTIONS: -Xmx2g\nopenjdk version \"17.0.15\""), Some(17));
-        assert_eq!(java_major("NOTE: Picked up JDK_JAVA_OPTIONS: -Xmx512m\njavac 11.0.2"), Some(11));
+        let java = "Picked up JAVA_TOOL_OPTIONS: -Xmx2g\nopenjdk version \"17.0.15\"";
+        assert_eq!(printed_version(java), [17, 0, 15]);
+        assert_eq!(printed_version("NOTE: Picked up JDK_JAVA_OPTIONS: -Xmx512m\njavac 11.0.2"), [11, 0, 2]);
     }
 
     #[test]

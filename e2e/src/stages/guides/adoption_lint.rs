@@ -29,7 +29,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let python = python::interpreter("example-linters", &context.root().join("e2e/data/service-accounts"))?;
     check("ruff", Command::new(python).args(["-m", "ruff", "check", "--no-cache"]).arg(&clients));
 
-    for (source, module) in [("franz_go.go", "../franz-go"), ("sarama.go", "sarama-1.62")] {
+    for (source, module) in [("franz_go.go", "../franz-go"), ("sarama.go", "sarama-1.63")] {
         let module = context.root().join(DRIVERS).join(module);
         checks.check(source, go::vet(&module, &[clients.join("application.go"), clients.join(source)]));
     }

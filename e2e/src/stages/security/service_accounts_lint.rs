@@ -32,7 +32,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     );
 
     // The examples have no modules of their own, and use those of the stage `clients`.
-    for (name, module) in [("franz-go", "../franz-go"), ("sarama", "sarama-1.62")] {
+    for (name, module) in [("franz-go", "../franz-go"), ("sarama", "sarama-1.63")] {
         let module = context.root().join(DRIVERS).join(module);
         checks.check(name, go::vet(&module, &[examples.join(name).join("main.go")]));
     }

@@ -62,7 +62,7 @@ fn build(context: &Context, arguments: &[&str]) -> Result<Libraries> {
 fn parse(messages: &str) -> Libraries {
     let library = |message: Value| {
         let mut files = message["filenames"].as_array()?.iter().filter_map(Value::as_str);
-        let file = files.rfind(|file| file.contains("/deps/lib"))?;
+        let file = files.rfind(|file| file.contains("/out/lib"))?;
         Some((file.to_owned(), format!("{} {}", message["target"]["name"].as_str()?, message["features"])))
     };
     messages.lines().filter_map(|line| serde_json::from_str(line).ok()).filter_map(library).collect()
@@ -89,7 +89,7 @@ mod tests {
     #[test]
     fn a_library_that_the_tests_build_with_other_features_is_named() {
         let tokio = |hash: &str, features: &[&str]| {
-            let files = [format!("/target/debug/deps/libtokio-{hash}.rlib")];
+            let files = [format!("/target/debug/build/tokio/{hash}/out/libtokio-{hash}.rlib")];
             let artifact = json!({"target": {"name": "tokio"}, "features": features, "filenames": files});
             parse(&format!("{artifact}\n{}", json!({"reason": "build-finished"})))
         };

@@ -92,16 +92,16 @@ impl Composer {
 
     fn value_ended_by(&mut self, event: Event<'_>, line: u64) -> Result<Option<Composed>, String> {
         let (value, anchor) = match event {
-            Event::Scalar(text, style, anchor, tag) => {
+            Event::Scalar { value: text, style, anchor_id: anchor, tag, .. } => {
                 let size = Size { values: 1, bytes: text.len() };
                 self.count(size, 0)?;
-                let is_plain = style == ScalarStyle::Plain && tag.is_none();
+                let is_plain = matches!(style, ScalarStyle::Plain { .. }) && tag.is_none();
                 let tag = tag.as_ref().and_then(|tag| tag.suffix_in_namespace(STANDARD_TAGS));
                 let is_merge_key = text == "<<" && (is_plain || tag.as_deref() == Some("merge"));
                 let content = scalar::resolve(&text, is_plain, tag.as_deref())?;
                 (Composed { node: Node { line, content }, size, depth: 0, is_merge_key }, anchor)
             }
-            Event::Alias(anchor) => {
+            Event::Alias { anchor_id: anchor, .. } => {
                 let value = self.anchors.get(&anchor).cloned();
                 let mut value =
                     value.ok_or("this alias refers to a value that contains it: remove the alias")?;
@@ -109,18 +109,18 @@ impl Composer {
                 value.node.line = line;
                 (value, 0)
             }
-            Event::SequenceStart(_, anchor, _) => {
+            Event::SequenceStart { anchor_id: anchor, .. } => {
                 return self.start(line, anchor, Children::Sequence(Vec::new())).map(|()| None);
             }
-            Event::MappingStart(_, anchor, _) => {
+            Event::MappingStart { anchor_id: anchor, .. } => {
                 return self.start(line, anchor, Children::Mapping(Vec::new(), None)).map(|()| None);
             }
-            Event::SequenceEnd | Event::MappingEnd => {
+            Event::SequenceEnd { .. } | Event::MappingEnd { .. } => {
                 let Some(collection) = self.open.pop() else { return Ok(None) };
                 let anchor = collection.anchor;
                 (collection.end(self.total), anchor)
             }
-            Event::DocumentEnd => {
+            Event::DocumentEnd { .. } => {
                 self.anchors.clear();
                 return Ok(None);
             }

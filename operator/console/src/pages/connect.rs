@@ -208,7 +208,7 @@ fn health(resource: &Value) -> &'static str {
 /// Its name and health, and these fields of its spec and status.
 fn row(resource: &Value, from_spec: &[&str], of_status: &[&str]) -> Value {
     let metadata = &resource["metadata"];
-    let ready = Some(condition(resource, "Ready")).filter(|_| is_observed(resource));
+    let ready = is_observed(resource).then(|| condition(resource, "Ready"));
     let mut row = json!({
         "namespace": text(&metadata["namespace"]),
         "name": metadata["name"],

@@ -204,7 +204,7 @@ impl<'a> Comparison<'a> {
             // Strimzi has ignored a resource whose label named no cluster, so correcting the label creates it.
             let was_ignored = same.cluster_label().is_none() || meant_cluster(old, same).is_some();
             let is_corrected = was_ignored && same.cluster_label() != resource.cluster_label();
-            return Some(same).filter(|_| !is_corrected || ![POOL, TOPIC, USER].contains(&same.kind()));
+            return (!is_corrected || ![POOL, TOPIC, USER].contains(&same.kind())).then_some(same);
         }
 
         let has_left_it = |other: &Resource<'a>| {

@@ -105,7 +105,7 @@ impl Draw {
 
     pub(super) fn delete_topics(&mut self, world: &World) -> DeleteTopicsRequest {
         let state = |draw: &mut Draw| DeleteTopicState {
-            name: Some(draw.topic_name()).filter(|_| draw.one_in(3)),
+            name: draw.one_in(3).then(|| draw.topic_name()),
             topic_id: if draw.one_in(2) { draw.topic_id(world) } else { Uuid::ZERO },
         };
         let topic_names = if self.one_in(2) { vec![self.topic_name()] } else { Vec::new() };
@@ -118,7 +118,7 @@ impl Draw {
         let topic = |draw: &mut Draw| CreatePartitionsTopic {
             name: draw.topic_name(),
             count: draw.number(),
-            assignments: Some(draw.some(2, assignment)).filter(|_| draw.one_in(3)),
+            assignments: draw.one_in(3).then(|| draw.some(2, assignment)),
         };
         CreatePartitionsRequest { topics: self.some(2, topic), ..Default::default() }
     }
@@ -126,7 +126,7 @@ impl Draw {
     pub(super) fn reassign(&mut self) -> AlterPartitionReassignmentsRequest {
         let partition = |draw: &mut Draw| ReassignablePartition {
             partition_index: draw.below(3) as i32,
-            replicas: Some(draw.some(3, Draw::number)).filter(|_| !draw.one_in(4)),
+            replicas: (!draw.one_in(4)).then(|| draw.some(3, Draw::number)),
         };
         let topic = |draw: &mut Draw| ReassignableTopic {
             name: draw.topic_name(),
@@ -146,7 +146,7 @@ impl Draw {
         };
         ElectLeadersRequest {
             election_type: self.pick(&[0, 0, 0, 1, 2, -1]),
-            topic_partitions: Some(self.some(2, topic)).filter(|_| !self.one_in(3)),
+            topic_partitions: (!self.one_in(3)).then(|| self.some(2, topic)),
             ..Default::default()
         }
     }
@@ -205,7 +205,7 @@ impl Draw {
             want_fence: self.one_in(10),
             want_shut_down: self.one_in(8),
             offline_log_dirs: if self.one_in(15) { self.some(1, offline) } else { Vec::new() },
-            cordoned_log_dirs: Some(self.some(2, offline)).filter(|_| self.one_in(20)),
+            cordoned_log_dirs: self.one_in(20).then(|| self.some(2, offline)),
         }
     }
 
@@ -229,7 +229,7 @@ impl Draw {
         let config = |draw: &mut Draw| alter_configs::AlterableConfig {
             name: draw.pick(&["min.insync.replicas", "unclean.leader.election.enable", "nokey"]).into(),
             config_operation: draw.pick(&[0, 0, 0, 1, 2, 3, 9]),
-            value: Some(draw.pick(&["1", "2", "3", "true", "false", ""]).into()).filter(|_| !draw.one_in(9)),
+            value: (!draw.one_in(9)).then(|| draw.pick(&["1", "2", "3", "true", "false", ""]).into()),
         };
         let resource = |draw: &mut Draw| {
             let resource_type = draw.pick(&[2, 2, 4, 8, 77]);

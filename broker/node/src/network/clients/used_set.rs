@@ -19,7 +19,7 @@ impl EntryPool {
     }
 
     fn try_take(&self) -> bool {
-        self.0.fetch_update(Relaxed, Relaxed, |free| free.checked_sub(1)).is_ok()
+        self.0.try_update(Relaxed, Relaxed, |free| free.checked_sub(1)).is_ok()
     }
 
     fn release(&self, count: usize) {

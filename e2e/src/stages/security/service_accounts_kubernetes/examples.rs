@@ -46,7 +46,7 @@ pub(super) fn commands(context: &Context) -> Result<[(&'static str, Command); 4]
         ("Java", java),
         ("librdkafka", python),
         ("franz-go", go("franz-go", "../franz-go")?),
-        ("sarama", go("sarama", "sarama-1.62")?),
+        ("sarama", go("sarama", "sarama-1.63")?),
     ])
 }
 

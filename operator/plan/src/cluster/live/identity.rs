@@ -198,7 +198,7 @@ pub(in crate::cluster) fn stored_text(facts: &Facts) -> Option<String> {
 fn secret(facts: &Facts) -> Option<(&ObjectId, &Secret)> {
     let id = ObjectId::new(Kind::Secret, Names(&facts.cluster).identity());
     let (id, secret) = facts.objects.get_key_value(&id)?;
-    Some((id, Secret::from_object(secret)?)).filter(|_| owner(facts, secret) == Owner::Us)
+    (owner(facts, secret) == Owner::Us).then_some((id, Secret::from_object(secret)?))
 }
 
 /// The value of a key as text. A missing key reads as empty.
