@@ -54,7 +54,10 @@ impl Encoder {
         let output = match self {
             Self::None(output) | Self::Snappy(output) => Ok(output),
             Self::Gzip(encoder) => encoder.finish(),
-            Self::Lz4(encoder) => encoder.finish().map_err(io::Error::other),
+            // Without the flush, a frame of one block would state its content size, which Kafka's client omits.
+            Self::Lz4(mut encoder) => {
+                encoder.flush().and_then(|()| encoder.finish().map_err(io::Error::other))
+            }
             Self::Zstd(encoder) => encoder.finish(),
         };
         output.expect(INFALLIBLE)
