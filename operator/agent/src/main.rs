@@ -27,6 +27,10 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
+// Only there for its features; cargo would report it as unused.
+#[cfg(test)]
+use workspace_hack as _;
+
 /// The sidecar in every broker pod of Ottla.
 #[derive(Debug, Parser)]
 #[command(version)]

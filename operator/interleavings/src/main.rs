@@ -30,6 +30,10 @@ use serde_json::json;
 use crate::harness::{Counts, Harness};
 use crate::operator::INTERLEAVINGS;
 
+// Only there for its features; cargo would report it as unused.
+#[cfg(test)]
+use workspace_hack as _;
+
 /// In unoptimised builds the futures of the operator and the nodes are large.
 const STACK_BYTES: usize = 64 << 20;
 
