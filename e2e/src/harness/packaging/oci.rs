@@ -34,7 +34,7 @@ pub struct Image<'a> {
     pub labels: &'a [(&'a str, &'a str)],
     /// The files to copy into `/usr/bin`.
     pub programs: &'a [PathBuf],
-    /// The shared libraries of programs that are not static. Each has the same absolute path in the image.
+    /// The shared libraries of programs that are not static, with the dynamic linker.
     pub libraries: &'a [PathBuf],
 }
 
@@ -156,11 +156,23 @@ impl Image<'_> {
 
         for library in self.libraries {
             let bytes = fs::read(library).with_context(|| library.display().to_string())?;
-            layer.add(library.to_string_lossy().trim_start_matches('/'), 0o755, &bytes)?;
+            let path = path_in_image(library, self.libraries);
+            layer.add(path.to_string_lossy().trim_start_matches('/'), 0o755, &bytes)?;
         }
 
         files.iter().try_for_each(|(name, content)| layer.add(name, 0o755, content))?;
         Ok(layer.finish())
+    }
+}
+
+/// The image has no `ld.so.cache`, through which the host may find a library anywhere, such as a newer compiler's
+/// `libgcc_s`. So each goes beside the C library, where the dynamic linker always looks. Programs name that linker by its path.
+fn path_in_image(library: &Path, all: &[PathBuf]) -> PathBuf {
+    let name = library.file_name().unwrap_or_default();
+    let is_linker = name.as_encoded_bytes().starts_with(b"ld-");
+    match all.iter().find(|other| other.ends_with("libc.so.6")) {
+        Some(libc) if !is_linker => libc.with_file_name(name),
+        _ => library.to_owned(),
     }
 }
 
@@ -210,6 +222,16 @@ mod tests {
         };
         assert!(write("one") == write("one"));
         assert_ne!(write("one").0.digest, write("two").0.digest);
+    }
+
+    #[test]
+    fn libraries_are_where_the_dynamic_linker_finds_them() {
+        let on_host = ["/opt/new/libgcc_s.so.1", "/lib/arch/libc.so.6", "/lib64/ld-linux-x86-64.so.2"];
+        let on_host = on_host.map(PathBuf::from);
+
+        let in_image = on_host.each_ref().map(|library| path_in_image(library, &on_host));
+        let expected = ["/lib/arch/libgcc_s.so.1", "/lib/arch/libc.so.6", "/lib64/ld-linux-x86-64.so.2"];
+        assert_eq!(in_image, expected.map(PathBuf::from));
     }
 
     #[test]
