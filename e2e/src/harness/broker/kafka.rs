@@ -104,6 +104,8 @@ impl Kafka {
         let mut java = Command::new("java");
         java.arg(format!("-Xmx{heap_mib}m"))
             .arg("-XX:+UseSerialGC")
+            // Kafka's codecs and its indexes need these, and the JVM would warn about them in the tools' output.
+            .args(["--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"])
             .arg("-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
             .arg("-cp")
             .arg(class_path);
