@@ -355,9 +355,13 @@ impl Probe {
         let mut offset = offset;
         loop {
             // A broker that has just started responds to Metadata before it leads its partitions.
-            let fetched = wait::until("the partition's leader", LEADER_LIMIT, || {
+            // And a fetch that may not wait gets no records from a partition that is busy, such as with its compaction.
+            let what = format!("the partition's leader to return the records at offset {offset}");
+            let fetched = wait::until(&what, LEADER_LIMIT, || {
                 let fetched = self.fetch(topic, partition, offset, 1 << 20)?;
-                Ok((fetched.error != NOT_LEADER_OR_FOLLOWER).then_some(fetched))
+                let is_busy =
+                    fetched.error == 0 && fetched.records.is_empty() && offset < fetched.high_watermark;
+                Ok((fetched.error != NOT_LEADER_OR_FOLLOWER && !is_busy).then_some(fetched))
             })?;
             no_error("Fetch", fetched.error)?;
 
@@ -373,8 +377,6 @@ impl Probe {
             if offset >= fetched.high_watermark {
                 return Ok(all);
             }
-
-            ensure!(!fetched.records.is_empty(), "nothing at {offset} below {}", fetched.high_watermark);
         }
     }
 
