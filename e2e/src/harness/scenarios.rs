@@ -201,8 +201,22 @@ pub fn topic_elsewhere(lab: &Lab) -> Result<()> {
     shop(&["wait", "kafkatopic/orders", "--for=condition=Ready", "--timeout=60s"])?;
     shop(&["delete", "namespace", "shop", "--timeout=60s"])?;
     ensure!(has_topic(lab, "orders")?, "the topic was deleted with its namespace");
+    wait_until_counted(lab, "orders", true)?;
 
-    lab.ottla(CLUSTER, &["topics", "delete", "orders"], "").map(drop)
+    // The operator notices this only at its next count, which would write the status during a later scenario.
+    lab.ottla(CLUSTER, &["topics", "delete", "orders"], "")?;
+    wait_until_counted(lab, "orders", false)
+}
+
+/// Waits until the cluster's status lists a topic among those without a resource, or no longer does.
+fn wait_until_counted(lab: &Lab, topic: &str, is_unmanaged: bool) -> Result<()> {
+    let change = if is_unmanaged { "appear in" } else { "leave" };
+    wait::until_slowly(&format!("{topic} to {change} status.unmanaged"), LIMIT, || {
+        let cluster = lab.get(&format!("kafkacluster/{CLUSTER}"))?;
+        let names = cluster["status"]["unmanaged"]["topics"]["names"].as_array();
+        let is_listed = names.is_some_and(|names| names.iter().any(|name| name == topic));
+        Ok((is_listed == is_unmanaged).then_some(()))
+    })
 }
 
 pub fn applied_again(lab: &Lab) -> Result<()> {

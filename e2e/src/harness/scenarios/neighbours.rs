@@ -12,10 +12,18 @@ pub fn beside_quickstart(lab: &Lab, act: fn(&Lab) -> Result<()>) -> Result<()> {
         versions.retain(|name, _| name.contains(CLUSTER));
         anyhow::Ok(versions)
     };
+    let status = || anyhow::Ok(lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].take());
+
     let before = versions()?;
+    let status_before = status()?;
     act(lab)?;
     let after = versions()?;
-    ensure!(before == after, "objects of the quickstart changed: {}", difference(&before, &after));
+    ensure!(
+        before == after,
+        "objects of the quickstart changed: {}\nits status was {status_before}\nand is {}",
+        difference(&before, &after),
+        status()?
+    );
     Ok(())
 }
 
