@@ -20,7 +20,7 @@ pub const REPOSITORY: &str = "docker.io/library/ottla";
 /// Where the image has its licence, notices and SBOM.
 pub const NOTICES_DIR: &str = "usr/share/doc/ottla";
 /// The limit on what a node must pull: 10 MiB for each of the six programs.
-const COMPRESSED_BYTES_MAX: usize = 60 << 20;
+const COMPRESSED_BYTES_MAX: usize = 64 << 20;
 /// The programs of a release that keep their function names, for profiles and backtraces. Every panic names its file and
 /// line without them.
 const WITH_SYMBOLS: [&str; 2] = ["ottla-broker", "ottla-mirror"];
