@@ -100,7 +100,8 @@ fn build_tests(dir: &Path, version: &str) -> Result<()> {
     let flags =
         format!("-w -DWITH_RAPIDJSON=1 -fmacro-prefix-map={}/tests/=", source(dir, version).display());
     let c = format!("-DCMAKE_C_FLAGS={flags}");
-    let cxx = format!("-DCMAKE_CXX_FLAGS={flags}");
+    // Debian's RapidJSON has an error in a template that nothing uses, which GCC reports since release 15.
+    let cxx = format!("-DCMAKE_CXX_FLAGS={flags} -Wno-template-body");
     build(dir, version, &[&TEST_OPTIONS[..], &[c.as_str(), cxx.as_str()]].concat(), "test-runner")?;
 
     // The tests call `make java`, which would need librdkafka's other build system. `kafka_home` compiles their classes.
