@@ -141,6 +141,7 @@ pub fn clients(lab: &Lab) -> Result<()> {
 
     let bootstrap = lab.bootstrap(CLUSTER)?;
     let before = lab.versions()?;
+    let status_before = status(lab)?;
     for ((client, round_trip), topic) in clients::CLIENTS.into_iter().zip(&names) {
         let started = Instant::now();
         round_trip(lab.context, &bootstrap, topic).with_context(|| client.to_owned())?;
@@ -148,8 +149,18 @@ pub fn clients(lab: &Lab) -> Result<()> {
     }
 
     let after = lab.versions()?;
-    ensure!(before == after, "the operator changed objects: {}", difference(&before, &after));
+    ensure!(
+        before == after,
+        "the operator changed objects: {}\nthe cluster's status was {status_before}\nand is {}",
+        difference(&before, &after),
+        status(lab)?
+    );
     Ok(())
+}
+
+/// The status of the quickstart's cluster.
+fn status(lab: &Lab) -> Result<serde_json::Value> {
+    Ok(lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].take())
 }
 
 pub fn topic_altered(lab: &Lab) -> Result<()> {

@@ -2,7 +2,7 @@
 
 use anyhow::{Result, ensure};
 
-use super::{CLUSTER, difference, has_topic, manifest, topic};
+use super::{CLUSTER, difference, has_topic, manifest, status, topic};
 use crate::harness::lab::{Lab, NAMESPACE};
 
 /// Runs `act` on another cluster, and checks that none of the quickstart's objects changes.
@@ -12,17 +12,16 @@ pub fn beside_quickstart(lab: &Lab, act: fn(&Lab) -> Result<()>) -> Result<()> {
         versions.retain(|name, _| name.contains(CLUSTER));
         anyhow::Ok(versions)
     };
-    let status = || anyhow::Ok(lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].take());
 
     let before = versions()?;
-    let status_before = status()?;
+    let status_before = status(lab)?;
     act(lab)?;
     let after = versions()?;
     ensure!(
         before == after,
         "objects of the quickstart changed: {}\nits status was {status_before}\nand is {}",
         difference(&before, &after),
-        status()?
+        status(lab)?
     );
     Ok(())
 }
