@@ -12,6 +12,9 @@ const PURGE_DELAY: c_int = 15;
 const PURGE_DELAY_DEFAULT_MS: c_long = 1000;
 /// Within the default delay, a busy broker frees many times a low limit.
 const PURGE_DELAY_LOW_MS: c_long = 10;
+/// `mi_option_arena_purge_mult`: how many times that delay it keeps the memory of large buffers.
+const ARENA_PURGE_FACTOR: c_int = 24;
+const ARENA_PURGE_FACTOR_DEFAULT: c_long = 4;
 
 // Links the allocator's C library into every program that uses this crate.
 use mimalloc as _;
@@ -32,6 +35,9 @@ pub(crate) fn apply(budget: MemoryBudget, config: &NodeConfig) {
     // `MIMALLOC_PURGE_DELAY` wins.
     if mi_option_get(PURGE_DELAY) == PURGE_DELAY_DEFAULT_MS {
         mi_option_set(PURGE_DELAY, PURGE_DELAY_LOW_MS);
+    }
+    if mi_option_get(ARENA_PURGE_FACTOR) == ARENA_PURGE_FACTOR_DEFAULT {
+        mi_option_set(ARENA_PURGE_FACTOR, 1);
     }
 }
 
@@ -69,5 +75,6 @@ mod tests {
     #[test]
     fn the_linked_allocator_has_the_expected_purge_delay() {
         assert_eq!(mi_option_get(PURGE_DELAY), PURGE_DELAY_DEFAULT_MS);
+        assert_eq!(mi_option_get(ARENA_PURGE_FACTOR), ARENA_PURGE_FACTOR_DEFAULT);
     }
 }
