@@ -19,7 +19,7 @@ use crate::harness::toolchains::require;
 pub const REPOSITORY: &str = "docker.io/library/ottla";
 /// Where the image has its licence, notices and SBOM.
 pub const NOTICES_DIR: &str = "usr/share/doc/ottla";
-/// The limit on what a node must pull: 10 MiB for each of the six programs.
+/// The limit on what a node must pull. It is just above the image's size, so that growth is noticed.
 const COMPRESSED_BYTES_MAX: usize = 64 << 20;
 /// The programs of a release that keep their function names, for profiles and backtraces. Every panic names its file and
 /// line without them.
