@@ -138,6 +138,7 @@ pub fn clients(lab: &Lab) -> Result<()> {
     for name in &names {
         lab.wait_ready(&format!("kafkatopic/{name}"))?;
     }
+    wait_until_all_is_managed(lab)?;
 
     let bootstrap = lab.bootstrap(CLUSTER)?;
     let before = lab.versions()?;
@@ -161,6 +162,15 @@ pub fn clients(lab: &Lab) -> Result<()> {
 /// The status of the quickstart's cluster.
 fn status(lab: &Lab) -> Result<serde_json::Value> {
     Ok(lab.get(&format!("kafkacluster/{CLUSTER}"))?["status"].take())
+}
+
+/// Waits until the status says that every topic and user has a resource. The operator first counts them some seconds after
+/// the cluster has become ready, and writes the status for that.
+fn wait_until_all_is_managed(lab: &Lab) -> Result<()> {
+    wait::until_slowly("status.unmanaged to count no topics and no users", LIMIT, || {
+        let unmanaged = &status(lab)?["unmanaged"];
+        Ok((unmanaged["topics"]["count"] == 0 && unmanaged["users"]["count"] == 0).then_some(()))
+    })
 }
 
 pub fn topic_altered(lab: &Lab) -> Result<()> {
@@ -223,8 +233,8 @@ pub fn topic_elsewhere(lab: &Lab) -> Result<()> {
 fn wait_until_counted(lab: &Lab, topic: &str, is_unmanaged: bool) -> Result<()> {
     let change = if is_unmanaged { "appear in" } else { "leave" };
     wait::until_slowly(&format!("{topic} to {change} status.unmanaged"), LIMIT, || {
-        let cluster = lab.get(&format!("kafkacluster/{CLUSTER}"))?;
-        let names = cluster["status"]["unmanaged"]["topics"]["names"].as_array();
+        let status = status(lab)?;
+        let names = status["unmanaged"]["topics"]["names"].as_array();
         let is_listed = names.is_some_and(|names| names.iter().any(|name| name == topic));
         Ok((is_listed == is_unmanaged).then_some(()))
     })
