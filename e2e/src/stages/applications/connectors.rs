@@ -17,9 +17,12 @@ use crate::harness::ottla::Ottla;
 use crate::harness::ottla::up::{Up, up};
 use crate::harness::process::{self, Output};
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::toolchains::conda;
 use crate::harness::wait;
 
 const LIMIT: Duration = Duration::from_secs(120);
+/// The oldest Java that `ottla up` accepts.
+const OLDEST_JAVA: &str = "openjdk=17.0.18";
 
 pub fn run(context: &Context) -> Result<Tally> {
     context.broker()?; // beside `ottla`, where `up` finds it
@@ -28,6 +31,9 @@ pub fn run(context: &Context) -> Result<Tally> {
     checks.check("the example copies a file, across a killed worker and changed offsets", example(context));
     checks
         .check("a secured cluster: a plugin, Secrets, rights, failures and ownership", secured::run(context));
+    if context.full() {
+        checks.check("the example also runs on Java 17", runs_on_oldest_java(context));
+    }
     Ok(checks.tally())
 }
 
@@ -113,11 +119,32 @@ fn says_what_is_needed(context: &Context) -> Result<()> {
     expect(&output, 1, "JAVA_HOME").and(expect(&output, 1, "--kafka-home"))
 }
 
+fn runs_on_oldest_java(context: &Context) -> Result<()> {
+    let java = conda::install("oldest-java", &[OLDEST_JAVA])?.join("java").canonicalize()?;
+    let java_home = java.ancestors().nth(2).context("java is not in a directory `bin`")?;
+
+    let home = ConnectHome::new(context)?;
+    let file = home.dir.join("lines.txt");
+    fs::write(&file, "one\ntwo\n")?;
+    let mut command = home.command(&example_manifest(context, &file)?)?;
+    let up = Up::spawn(context, command.env("JAVA_HOME", java_home))?;
+    home.wait_for_lines(&up, "one\ntwo\n")?;
+
+    let program = fs::read_link(format!("/proc/{}/exe", up.text("/connects/0/pid")?))?;
+    ensure!(program == java, "the worker runs {}, not {}", program.display(), java.display());
+    up.stop(Signal::TERM).map(drop)
+}
+
+/// The example, whose connector reads `file`.
+fn example_manifest(context: &Context, file: &Path) -> Result<String> {
+    let manifest = fs::read_to_string(context.root().join("examples/connect.yaml"))?;
+    Ok(manifest.replace("/tmp/lines.txt", &file.to_string_lossy()))
+}
+
 fn example(context: &Context) -> Result<()> {
     let home = ConnectHome::new(context)?;
     let file = home.dir.join("lines.txt");
-    let manifest = fs::read_to_string(context.root().join("examples/connect.yaml"))?
-        .replace("/tmp/lines.txt", &file.to_string_lossy());
+    let manifest = example_manifest(context, &file)?;
     fs::write(&file, "one\ntwo\n")?;
     let up = home.start(&manifest)?;
     ensure!(up.text("/connects/0/connectors/0/ready")? == "true", "{}", up.text("/connects")?);

@@ -15,6 +15,8 @@ use crate::harness::toolchains::python;
 const LIMIT: Duration = Duration::from_secs(600);
 const TESTS: &str = "e2e/programs/wheel";
 const EXAMPLE: &str = "examples/pytest";
+/// The oldest Python that the wheel accepts.
+const OLDEST_PYTHON: &str = "3.9.23";
 
 pub fn run(context: &Context) -> Result<Tally> {
     let python = python::interpreter("wheel-tests", &context.root().join(TESTS))?;
@@ -29,7 +31,16 @@ pub fn run(context: &Context) -> Result<Tally> {
     checks.check("mypy", finish("mypy", &mut mypy));
 
     checks.check("the fixtures of the installed wheel", install_and_test(context, &python));
+    if context.full() {
+        checks.check(format_args!("the same with Python {OLDEST_PYTHON}"), test_oldest_python(context));
+    }
     Ok(checks.tally())
+}
+
+fn test_oldest_python(context: &Context) -> Result<()> {
+    let sources = context.root().join(TESTS).join("oldest");
+    let python = python::interpreter_with_version("wheel-tests-oldest", &sources, OLDEST_PYTHON)?;
+    install_and_test(context, &python)
 }
 
 fn install_and_test(context: &Context, python: &Path) -> Result<()> {
