@@ -3,8 +3,9 @@
 //! All processes are killed first, after which the kernel releases the nodes' namespaces, mounts and loop devices. That
 //! leaves the host's bridge, veth pairs, routes, cgroups and files.
 
-use std::collections::BTreeSet;
-use std::fs;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -47,22 +48,28 @@ pub fn wait_no_loops(dir: &Path) -> Result<()> {
 #[derive(Debug)]
 pub struct Traces {
     instance: Instance,
-    /// Network namespaces of its nodes and pods, known only while its processes run.
-    namespaces: BTreeSet<PathBuf>,
+    /// Network namespaces of its nodes and pods by their names, known only while its processes run. Each is kept open,
+    /// because the kernel gives the name of a released namespace to the next new one, such as a pod's of another stage.
+    namespaces: BTreeMap<PathBuf, File>,
 }
 
 impl Traces {
     pub fn left_by(instance: &Instance) -> Traces {
-        Traces { instance: instance.clone(), namespaces: BTreeSet::new() }
+        Traces { instance: instance.clone(), namespaces: BTreeMap::new() }
     }
 
     /// Records the current network namespaces of its processes.
     pub fn note_namespaces(&mut self) -> Result<()> {
         let own = fs::read_link("/proc/self/ns/net")?;
-        let network_namespace = |id: &u32| fs::read_link(format!("/proc/{id}/ns/net")).ok();
-        self.namespaces.extend(
-            self.processes().iter().filter_map(network_namespace).filter(|namespace| *namespace != own),
-        );
+        for id in self.processes() {
+            // The process may have exited since it was listed.
+            let Ok(namespace) = File::open(format!("/proc/{id}/ns/net")) else { continue };
+
+            let name = fs::read_link(format!("/proc/self/fd/{}", namespace.as_raw_fd()))?;
+            if name != own {
+                self.namespaces.insert(name, namespace);
+            }
+        }
         Ok(())
     }
 
@@ -78,7 +85,7 @@ impl Traces {
 
         let cgroups = Cgroup::named(slot.cgroup()).dirs()?;
         found.extend(cgroups.iter().map(|dir| format!("cgroup {}", dir.display())));
-        let is_known = |namespace: &PathBuf| self.namespaces.contains(namespace);
+        let is_known = |namespace: &PathBuf| self.namespaces.contains_key(namespace);
         let namespaces: BTreeSet<PathBuf> = all_processes()
             .filter_map(|id| fs::read_link(format!("/proc/{id}/ns/net")).ok())
             .filter(is_known)
