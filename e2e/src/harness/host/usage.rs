@@ -24,18 +24,39 @@ pub struct Memory {
 }
 
 impl Memory {
-    /// The memory that the process would have if it ran the released program, which maps `code_bytes` of its file. Other
+    /// The RSS that the process would have if it ran the released program, which maps `code_bytes` of its file. Other
     /// builds allocate the same but have several times the code, so a limit on their own RSS would mean something else.
-    pub fn as_released(self, build: Build, code_bytes: u64) -> Memory {
-        if build == Build::Release {
-            return self;
-        }
-        let resident = self.anonymous + code_bytes;
-        Memory {
-            resident,
-            resident_peak: resident + self.resident_peak.saturating_sub(self.resident),
-            ..self
-        }
+    pub fn resident_as_released(self, build: Build, code_bytes: u64) -> u64 {
+        if build == Build::Release { self.resident } else { self.anonymous + code_bytes }
+    }
+}
+
+/// The most memory that a process has had, from readings during its work.
+///
+/// The kernel records only the peak of the whole RSS. It can also evict the pages of code at any time, so the last
+/// reading alone does not tell how much of that peak was code.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Peak {
+    resident: u64,
+    anonymous: u64,
+    file_backed: u64,
+}
+
+impl Peak {
+    pub fn add(&mut self, reading: Memory) {
+        self.resident = self.resident.max(reading.resident_peak);
+        self.anonymous = self.anonymous.max(reading.anonymous);
+        self.file_backed = self.file_backed.max(reading.resident.saturating_sub(reading.anonymous));
+    }
+
+    /// The most that the process has allocated, also between two readings.
+    pub fn anonymous(self) -> u64 {
+        self.anonymous.max(self.resident.saturating_sub(self.file_backed))
+    }
+
+    /// The peak of [`Memory::resident_as_released`].
+    pub fn resident_as_released(self, build: Build, code_bytes: u64) -> u64 {
+        if build == Build::Release { self.resident } else { self.anonymous() + code_bytes }
     }
 }
 
@@ -168,6 +189,31 @@ impl KernelThreads {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// The peak of a `dev` program whose release has 16 bytes of code, from readings of its anonymous memory, its code
+    /// and its `VmHWM`.
+    fn released_peak(readings: &[(u64, u64, u64)]) -> u64 {
+        let mut peak = Peak::default();
+        for &(anonymous, code, resident_peak) in readings {
+            peak.add(Memory { resident: anonymous + code, resident_peak, anonymous });
+        }
+        peak.resident_as_released(Build::Dev, 16)
+    }
+
+    #[test]
+    fn evicted_code_does_not_count_as_allocated() {
+        assert_eq!(released_peak(&[(38, 60, 98), (38, 48, 98)]), 38 + 16);
+    }
+
+    #[test]
+    fn memory_that_was_freed_between_two_readings_counts() {
+        assert_eq!(released_peak(&[(38, 60, 98), (38, 60, 110)]), 50 + 16);
+    }
+
+    #[test]
+    fn memory_that_was_allocated_after_an_eviction_counts() {
+        assert_eq!(released_peak(&[(20, 60, 80), (45, 30, 80), (38, 30, 80)]), 45 + 16);
+    }
 
     #[test]
     fn relocated_tables_do_not_count_as_allocated() {

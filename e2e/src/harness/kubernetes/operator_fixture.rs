@@ -20,7 +20,7 @@ use crate::harness::broker::certificates::{self, Certificates};
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::context::Context;
 use crate::harness::host::port::Port;
-use crate::harness::host::usage::{self, Memory};
+use crate::harness::host::usage::{self, Peak};
 use crate::harness::process::{self, Process};
 use crate::harness::programs::Build;
 use crate::harness::{timing, wait, yaml};
@@ -121,9 +121,14 @@ impl Fixture {
         Ok(fixture)
     }
 
-    /// The operator's memory, [as released](Memory::as_released).
-    pub fn operator_memory(&self) -> Result<Memory> {
-        Ok(usage::memory(self.operator())?.as_released(self.build, usage::OPERATOR_CODE_BYTES))
+    /// The operator's RSS, [as released](usage::Memory::resident_as_released).
+    pub fn operator_memory(&self) -> Result<u64> {
+        Ok(usage::memory(self.operator())?.resident_as_released(self.build, usage::OPERATOR_CODE_BYTES))
+    }
+
+    /// The same for a `peak` of the operator's readings.
+    pub fn operator_peak(&self, peak: Peak) -> u64 {
+        peak.resident_as_released(self.build, usage::OPERATOR_CODE_BYTES)
     }
 
     /// The manifest of the broker's cluster. `more` holds additional lines of its spec.

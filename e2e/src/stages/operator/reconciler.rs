@@ -217,7 +217,7 @@ fn objects(reconciled: &mut ReconciledCluster) -> Result<()> {
     ensure!(annotations["ottla.dev/formed"] == "true", "the PVC has the annotations {annotations}");
     ensure!(cluster["status"]["nodes"] == "1/1", "{}", cluster["status"]);
 
-    let memory = reconciled.fixture.operator_memory()?.resident;
+    let memory = reconciled.fixture.operator_memory()?;
     println!(
         "  the operator's RSS, with the code of a release, is {:.1} MiB",
         memory as f64 / f64::from(1 << 20)

@@ -252,6 +252,8 @@ fn lifecycle(context: &Context, checks: &mut Checks) -> Result<()> {
     checks.that("the agent is back: the configuration was not touched", before == after, "it was written");
     checks.that("the agent is back: the broker never stopped", broker.status()?.is_none(), "it exited");
 
+    let mut peak = usage::Peak::default();
+    peak.add(usage::memory(agent.id())?);
     pod.pre_stop(context)?;
     checks.check("pre-stop: not ready while the broker still serves", pod.wait_ready(false));
     checks.check("pre-stop: the broker still serves", pod.read_back(context));
@@ -263,8 +265,8 @@ fn lifecycle(context: &Context, checks: &mut Checks) -> Result<()> {
     })?;
     let mut broker = pod.start_broker(context).context("a broker whose container alone was stopped")?;
 
-    let memory =
-        usage::memory(agent.id())?.as_released(context.build(), usage::AGENT_CODE_BYTES).resident_peak;
+    peak.add(usage::memory(agent.id())?);
+    let memory = peak.resident_as_released(context.build(), usage::AGENT_CODE_BYTES);
     println!(
         "  the agent's peak RSS, with the code of a release, is {:.1} MiB",
         memory as f64 / f64::from(1 << 20)

@@ -121,21 +121,20 @@ fn measure(
     let started = Instant::now();
     secured.fixture.start_operator()?;
     let operator = secured.fixture.operator();
-    let mut resident = 0;
-    let mut anonymous = 0;
+    let mut peak = usage::Peak::default();
     wait::until_slowly(&format!("{MANY} users to be {what}"), 5 * LIMIT, || {
-        let memory = secured.fixture.operator_memory()?;
-        resident = memory.resident_peak;
-        anonymous = memory.anonymous.max(anonymous);
+        peak.add(usage::memory(operator)?);
         Ok(is_done(secured)?.then_some(()))
     })?;
+
+    let resident = secured.fixture.operator_peak(peak);
     println!(
         "  {MANY} users {what} in {:.0} s, with {:.1} s of the operator's CPU time and at most {:.1} MiB \
          ({:.1} MiB of it anonymous)",
         started.elapsed().as_secs_f64(),
         usage::cpu(operator)?.total().as_secs_f64(),
         resident as f64 / f64::from(1 << 20),
-        anonymous as f64 / f64::from(1 << 20)
+        peak.anonymous() as f64 / f64::from(1 << 20)
     );
     Ok(resident)
 }
