@@ -23,13 +23,14 @@ const CONDITION: &str = "RemoteStorageReady";
 
 pub fn run(context: &Context) -> Result<Tally> {
     type Step = fn(&Lab, &mut Minio) -> Result<()>;
-    let steps: [(&str, Step); 8] = [
+    let steps: [(&str, Step); 9] = [
         ("wrong credentials and a wrong bucket are named, and a new key restarts no pod", mistakes),
         ("records leave the disk, and the alerts and dashboards have their metrics", records_move),
         ("changes that would strand records are held", holds),
         ("a new broker gets a replica without the remote records", scales),
         ("a rolling restart ends while the store is down", outage),
-        ("a recreated cluster reads, and uploads after a takeover", takeover),
+        ("a cluster that is applied again on its PVCs goes on uploading", applied_again),
+        ("on PVCs that name no owner, it reads, and uploads after a takeover", takeover),
         ("the bucket can be removed once no topic is tiered", removal),
         ("a topic and an existing cluster name the next step", addition),
     ];
@@ -152,17 +153,28 @@ fn outage(lab: &Lab, minio: &mut Minio) -> Result<()> {
     are_remote(lab, 2000)
 }
 
-fn takeover(lab: &Lab, minio: &mut Minio) -> Result<()> {
+fn applied_again(lab: &Lab, minio: &mut Minio) -> Result<()> {
     lab.kubectl(&["delete", CLUSTER, "--cascade=foreground"])?;
     apply_cluster(lab, 2, &storage(minio, BUCKET))?;
     lab.wait_ready(CLUSTER)?;
-    lab.wait_reason(CLUSTER, CONDITION, "BucketOwnedByOtherCluster")?;
+    lab.wait_reason(CLUSTER, CONDITION, "AsWanted")?;
     lab.produce("main", "events", &records(2000..3000))?;
-    ensure!(lab.consume("main", "events")? == records(0..3000), "the reader has other records");
+    are_remote(lab, 3000)
+}
+
+fn takeover(lab: &Lab, minio: &mut Minio) -> Result<()> {
+    lab.kubectl(&["delete", CLUSTER, "--cascade=foreground"])?;
+    // PVCs that were created again for the same volumes lack this, and so do those that an operator of 0.4.0 left.
+    lab.kubectl(&["annotate", "pvc", "--all", "ottla.dev/bucket-owner-"])?;
+    apply_cluster(lab, 2, &storage(minio, BUCKET))?;
+    lab.wait_ready(CLUSTER)?;
+    lab.wait_reason(CLUSTER, CONDITION, "BucketOwnedByOtherCluster")?;
+    lab.produce("main", "events", &records(3000..4000))?;
+    ensure!(lab.consume("main", "events")? == records(0..4000), "the reader has other records");
     patch(lab, CLUSTER, &json!({"remoteStorage": {"takeoverGeneration": 2}}))?;
     lab.wait_ready(CLUSTER)?;
     lab.wait_reason(CLUSTER, CONDITION, "AsWanted")?;
-    are_remote(lab, 3000)
+    are_remote(lab, 4000)
 }
 
 fn removal(lab: &Lab, _: &mut Minio) -> Result<()> {
