@@ -21,7 +21,7 @@ pub(super) fn export(site: &mut TieredSite<'_>) -> Result<()> {
         json!({"topic": TOPIC, "count": 50, "settings": {"compression.type": "gzip"}}),
     )?;
     site.clients.produce_transactions(address, TOPIC)?;
-    site.clients.begin(address, "first", TOPIC, 3)?;
+    let first_start = site.clients.begin(address, "first", TOPIC, 3)?;
     site.clients.begin(address, "second", TOPIC, 3)?;
 
     let end = site.clients.begin(address, "open", TOPIC, 3)?;
@@ -34,7 +34,11 @@ pub(super) fn export(site: &mut TieredSite<'_>) -> Result<()> {
         Ok(())
     })?;
 
-    let expected = site.clients.read(address, TOPIC)?;
+    // The export aborts "first" although it is committed here: without its marker, the bucket may have only a part of it.
+    let (expected, unmarked): (Vec<_>, Vec<_>) =
+        site.clients.read(address, TOPIC)?.into_iter().partition(|record| record.offset < first_start);
+    ensure!(unmarked.len() == 3, "the source has {unmarked:?} from the first transaction on");
+
     let source = broker.kill()?;
     for kind in [Kind::Ottla, Kind::Kafka] {
         let target = start_broker(site.context, Kind::Ottla, CLUSTER_ID)?;
@@ -47,7 +51,10 @@ pub(super) fn export(site: &mut TieredSite<'_>) -> Result<()> {
         let words = format!(
             "remote export orders -c server.properties --to out --segment-bytes 2KiB --as-topic-id {id} -o json"
         );
-        let exported = first_item(&site.run(&source, &words)?.success("export")?)?;
+        let output = site.run(&source, &words)?.success("export")?;
+        ensure!(output.stderr.contains("orders-0: aborted 2 transaction(s)"), "{}", output.stderr);
+
+        let exported = first_item(&output)?;
         ensure!(exported["addedMarkers"] == 2 && exported["segments"].as_u64() > Some(2), "{exported}");
         ensure!(site.run(&source, &words)?.stderr.contains("exists"), "an export was overwritten");
 

@@ -89,6 +89,14 @@ pub(super) async fn run(env: Machine, args: Export) -> CommandResult {
         let dir = args.to.join(name(index));
         let Written { offsets, size_bytes, segment_count, marker_count } =
             args.export(&env, &source, (topic.id, index), &dir).await?;
+        if marker_count > 0 {
+            note(&format!(
+                "{}: aborted {marker_count} transaction(s) whose markers come after the last exported record, even if they \
+                 were committed; read_committed consumers skip their records",
+                name(index)
+            ));
+        }
+
         rows.push(Row {
             name: name(index),
             cells: vec![
