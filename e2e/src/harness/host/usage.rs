@@ -49,7 +49,7 @@ impl Peak {
         self.file_backed = self.file_backed.max(reading.resident.saturating_sub(reading.anonymous));
     }
 
-    /// The most that the process has allocated, also between two readings.
+    /// The most that the process has allocated. A peak between two readings is too low by the code evicted before it.
     pub fn anonymous(self) -> u64 {
         self.anonymous.max(self.resident.saturating_sub(self.file_backed))
     }
