@@ -1,5 +1,6 @@
 //! `KafkaUser`, as a kind of the shared controller.
 
+mod reclaim;
 pub(crate) mod refused;
 mod remove;
 mod saved;

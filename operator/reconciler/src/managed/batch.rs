@@ -174,8 +174,11 @@ where
         let denial = denial(&resource).filter(|_| state != ClusterAvailability::Deleting);
         let is_denied = denial.is_some();
         let others: Vec<_> = rivals.iter().map(|rival| &rival.object).collect();
-        let approach = match K::approach(&resource.object, state, denial, &others) {
-            Approach::Reconcile if !knows_owners => {
+        let approach = K::approach(&resource.object, state, denial, &others);
+        let needs_owners = approach == Approach::Reconcile || !resource.object.has_claimed();
+        let approach = match approach {
+            // The owners in the backup decide what a resource without a claim may take, also in order to delete it.
+            Approach::Reconcile | Approach::Delete if !knows_owners && needs_owners => {
                 let message = "failed to read the owners in the restored backup from the brokers; retrying";
                 let verdict = (!resource.object.is_ready())
                     .then(|| Verdict::reconciling(Reason::ClusterNotReady, message));
@@ -184,7 +187,8 @@ where
             }
             approach @ (Approach::Reconcile | Approach::Delete) => {
                 let refusal = inheritance
-                    .refusal(&resource.object, others.iter().copied().filter(|it| !it.is_deleting));
+                    .refusal(&resource.object, others.iter().copied().filter(|it| !it.is_deleting))
+                    .filter(|_| !resource.object.is_deleting);
                 wait(&resource).or(refusal).map_or(approach, Approach::Report)
             }
             // Which rival comes first is known only after the restore.

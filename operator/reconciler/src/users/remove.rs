@@ -9,7 +9,7 @@ use plan::objects::security_names::clients_ca;
 use plan::objects::verdict::ResourceEvent;
 
 use super::seal::Sealer;
-use super::{Report, Resource, kafka_failed, refused, saved};
+use super::{Report, Resource, kafka_failed, reclaim, refused, saved};
 use crate::apply::objects;
 use crate::context::Context;
 use crate::managed::{Batch, Requeue, concurrently, visible};
@@ -18,7 +18,8 @@ use crate::resources::for_kind;
 /// Deletes what the users own in Kafka, and revokes their certificates.
 pub(super) async fn delete<E: Env>(batch: &Batch<'_, E>, mut resources: Vec<Arc<Resource>>) -> Vec<Report> {
     let (sealer, mut reports) = Sealer::new(batch.context, &mut resources).await;
-    let deletions = resources.into_iter().map(|resource| delete_one(batch, resource));
+    let (owners, unclaimed) = reclaim::owners(batch, &sealer, resources).await;
+    let deletions = owners.into_iter().map(|resource| delete_one(batch, resource));
     reports.extend(concurrently(deletions.collect()).await);
     saved::revoke(batch, &mut reports).await;
     sealer.invalidate(batch.context, &mut reports).await;
@@ -26,6 +27,7 @@ pub(super) async fn delete<E: Env>(batch: &Batch<'_, E>, mut resources: Vec<Arc<
         report.observed = Some(KafkaUserStatus::default());
     }
     sealer.seal_reports(&mut reports);
+    reports.extend(unclaimed);
     reports
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use accounts::Catalog;
 use api::{KafkaUserStatus, UserAuthenticationType};
+use client::ClientError;
 use env::Env;
 use parking_lot::Mutex;
 use plan::Health;
@@ -38,11 +39,7 @@ pub(super) async fn reconcile<E: Env>(
     if resources.is_empty() {
         return Vec::new();
     }
-    let catalog = match batch.cluster.grants.external {
-        Some(_) => Ok(Catalog::read_available(batch.client).await),
-        None => Catalog::read(batch.client).await,
-    };
-    let catalog = match catalog {
+    let catalog = match read_catalog(batch).await {
         Ok(catalog) => catalog,
         Err(error) => return catalog_failed(resources, &error),
     };
@@ -83,6 +80,14 @@ pub(super) async fn reconcile<E: Env>(
     saved::revoke(batch, &mut reports).await;
     shared.sealer.seal_reports(&mut reports);
     reports
+}
+
+/// The cluster's credentials and quotas. A hosted service may offer only some of them.
+pub(super) async fn read_catalog<E: Env>(batch: &Batch<'_, E>) -> Result<Catalog, ClientError> {
+    match batch.cluster.grants.external {
+        Some(_) => Ok(Catalog::read_available(batch.client).await),
+        None => Catalog::read(batch.client).await,
+    }
 }
 
 impl<E: Env> Shared<'_, E> {

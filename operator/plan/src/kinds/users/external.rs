@@ -32,11 +32,8 @@ impl ManagedUser {
             return UserPart::ALL.into();
         }
 
-        let mut parts = account::declared_parts(&self.spec);
+        let mut parts = self.declared_parts(grants);
         parts.extend(&self.status.managed);
-        if self.effective_quotas(grants).is_some() {
-            parts.insert(UserPart::Quotas);
-        }
         // A tenant must not get a password for a principal whose permissions are unknown.
         if self.is_foreign() && parts.contains(&UserPart::Credentials) {
             parts.insert(UserPart::Acls);

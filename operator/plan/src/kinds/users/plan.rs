@@ -11,7 +11,7 @@ use jiff::Timestamp;
 use super::account::{self, Account, Changes, ITERATIONS};
 use super::credentials::{Credentials, revoke};
 use super::refused::RefusedList;
-use super::{ClusterFacts, ManagedUser, external};
+use super::{ClusterFacts, ManagedUser};
 use crate::Reason;
 use crate::objects::secret::Secret;
 use crate::objects::verdict::{ResourceEvent, Verdict};
@@ -109,15 +109,12 @@ impl ManagedUser {
         let owned: BTreeSet<UserPart> =
             inherited.map_or(&self.status.managed, |it| &it.parts).iter().copied().collect();
         let quotas = self.effective_quotas(facts.grants);
-        let mut declared = account::declared_parts(&self.spec);
-        declared.extend(quotas.is_some().then_some(UserPart::Quotas));
+        let declared = self.declared_parts(facts.grants);
 
         // A new resource must not inherit permissions either, so even the parts that it does not declare count.
         let mut foreign = &account.parts() - &owned;
         foreign.retain(|part| !(self.is_owner() || inherited.is_some()) || declared.contains(part));
-        let is_restored = inheritance.other_owner(self).is_none()
-            && external::may_be_restored(facts)
-            && self.is_restored(facts);
+        let is_restored = self.is_restored(facts, inheritance);
         let adopts = is_restored || (self.spec.adopt && !self.is_foreign());
         let conflict = (!foreign.is_empty() && !adopts).then(|| self.exists(&foreign));
         let mut taken = if conflict.is_some() { &declared - &foreign } else { declared };
@@ -245,6 +242,13 @@ impl ManagedUser {
             event,
             remaining: (&taken | &(&owned & &blocked)).into_iter().collect(),
         })
+    }
+
+    /// The parts that the spec declares, and the quotas that a grant imposes.
+    pub(super) fn declared_parts(&self, grants: &Grants) -> BTreeSet<UserPart> {
+        let mut parts = account::declared_parts(&self.spec);
+        parts.extend(self.effective_quotas(grants).is_some().then_some(UserPart::Quotas));
+        parts
     }
 
     /// The status once the resource's parts are deleted in Kafka, except for those in `remaining`. Its certificates

@@ -119,9 +119,12 @@ impl ManagedUser {
         let name = &self.spec.cluster;
 
         if self.is_deleting {
+            // A restore of Kubernetes' objects keeps the finalizer and drops the status. Only Kafka can tell whether
+            // such a resource has a principal: see `claim_for_deletion`.
+            let may_be_restored = !self.is_owner() && owner.is_none() && denial.is_none();
             return match cluster {
                 _ if !self.has_finalizer => Approach::Skip,
-                _ if !must_delete => Approach::Release("it owns no principal".to_owned()),
+                _ if !must_delete && !may_be_restored => Approach::Release("it owns no principal".to_owned()),
                 ClusterAvailability::Unknown => Approach::Skip,
                 ClusterAvailability::Missing => {
                     Approach::Release(format!("there is no KafkaCluster '{name}'"))

@@ -5,15 +5,34 @@
 
 use std::collections::BTreeSet;
 
-use api::{IssuedCertificate, UserPart};
+use api::{IssuedCertificate, KafkaUserStatus, UserPart};
 
 use super::account::{self, Changes, ITERATIONS};
-use super::{Facts, ManagedUser, secret};
+use super::{Facts, ManagedUser, external, secret};
 use crate::objects::labels::MANAGED_BY;
 use crate::objects::pki::{self, CertificateInfo, CertifiedKey};
 use crate::objects::secret::Secret;
+use crate::rules::recovery::Inheritance;
 
 impl ManagedUser {
+    /// What a restored resource owns if it is deleted before its first reconciliation; `None` if it is not restored.
+    ///
+    /// Without this claim, its password and permissions would outlive it. `spec.adopt` does not count, because a
+    /// resource that never took a principal over must not delete it.
+    pub fn claim_for_deletion(
+        &self,
+        facts: &Facts<'_>,
+        inheritance: &Inheritance,
+    ) -> Option<KafkaUserStatus> {
+        assert!(self.is_deleting && !self.is_owner(), "an owner deletes what its status lists");
+
+        self.is_restored(facts, inheritance).then(|| KafkaUserStatus {
+            managed: self.declared_parts(facts.grants).into_iter().collect(),
+            certificates: self.restored_certificate(facts).into_iter().collect(),
+            ..self.claim()
+        })
+    }
+
     /// The user's Secret, if it has no owner and the operator wrote it for this principal.
     pub(super) fn restored_secret<'a>(&self, facts: &Facts<'a>) -> Option<&'a Secret> {
         let is_for_user = |secret: &Secret| {
@@ -45,8 +64,11 @@ impl ManagedUser {
     }
 
     /// Whether an earlier resource of this name created what Kafka has for the principal.
-    pub(super) fn is_restored(&self, facts: &Facts<'_>) -> bool {
+    pub(super) fn is_restored(&self, facts: &Facts<'_>, inheritance: &Inheritance) -> bool {
         if self.status.username.is_some() {
+            return false;
+        }
+        if inheritance.other_owner(self).is_some() || !external::may_be_restored(facts) {
             return false;
         }
 

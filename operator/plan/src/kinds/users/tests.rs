@@ -120,28 +120,29 @@ impl World {
     }
 
     fn plan(&self) -> Result<Plan, Verdict> {
-        self.user.plan_with(
-            &Facts {
-                uid: UID,
-                cluster: &self.cluster,
-                grants: &self.grants,
-                account: &self.account,
-                secret: self.secrets.get(&self.user.name),
-                password_secret: self
-                    .user
-                    .spec
-                    .password_ref()
-                    .and_then(|source| self.secrets.get(&source.name)),
-                secret_rules: &crate::rules::secret_access::SecretRules::new(if self.user.is_foreign() {
-                    Vec::new()
-                } else {
-                    self.cluster.secret_names.clone()
-                }),
-                refused: &refused::RefusedList::parse(&self.refused, self.now),
-                now: self.now,
-            },
-            &self.inheritance,
-        )
+        self.with_facts(|facts| self.user.plan_with(facts, &self.inheritance))
+    }
+
+    fn claim_for_deletion(&self) -> Option<KafkaUserStatus> {
+        self.with_facts(|facts| self.user.claim_for_deletion(facts, &self.inheritance))
+    }
+
+    fn with_facts<T>(&self, decide: impl FnOnce(&Facts<'_>) -> T) -> T {
+        decide(&Facts {
+            uid: UID,
+            cluster: &self.cluster,
+            grants: &self.grants,
+            account: &self.account,
+            secret: self.secrets.get(&self.user.name),
+            password_secret: self.user.spec.password_ref().and_then(|source| self.secrets.get(&source.name)),
+            secret_rules: &crate::rules::secret_access::SecretRules::new(if self.user.is_foreign() {
+                Vec::new()
+            } else {
+                self.cluster.secret_names.clone()
+            }),
+            refused: &refused::RefusedList::parse(&self.refused, self.now),
+            now: self.now,
+        })
     }
 
     /// A whole reconciliation. Returns the reasons of its verdict and of its event.

@@ -7,7 +7,7 @@ use crate::objects::secret::Secret;
 use crate::objects::verdict::Approach;
 use crate::rules::managed::ClusterAvailability;
 
-fn approach(
+pub(super) fn approach(
     user: &ManagedUser,
     cluster: ClusterAvailability,
     grants: &Grants,
@@ -110,7 +110,7 @@ fn a_user_that_was_made_by_hand_is_neither_changed_nor_deleted() {
             world.user.has_finalizer = true;
             assert_eq!(world.plan().unwrap_err().reason.as_str(), "UserExists");
             world.user.is_deleting = true;
-            assert_eq!(approach(&world.user, ClusterAvailability::Reachable, &world.grants, &[]), "release");
+            assert_eq!(world.claim_for_deletion(), None);
         }
     }
 }

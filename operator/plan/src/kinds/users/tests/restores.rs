@@ -2,8 +2,10 @@
 
 use security::quota::QuotaKind;
 
+use super::ownership::approach;
 use super::*;
 use crate::objects::pki::Usage;
+use crate::rules::managed::ClusterAvailability;
 use crate::rules::recovery::tests::inherited;
 
 /// A ready user and its Secret, as a backup tool restores them.
@@ -38,6 +40,37 @@ fn a_user_that_is_restored_without_its_secret_reports_its_new_password() {
     world.secrets.clear();
     assert_eq!(world.reconcile(), ("Ready", Some("PasswordChanged")));
     assert_eq!(world.password, Some(world.text("password")));
+}
+
+#[test]
+fn a_restored_user_that_is_deleted_before_its_first_reconciliation_loses_its_access() {
+    for (namespace, authentication) in [("kafka", SCRAM), ("kafka", TLS), ("shop", SCRAM), ("shop", TLS)] {
+        let mut world = restored(namespace, authentication);
+        world.reconcile();
+        let owned = std::mem::take(&mut world.user.status);
+        world.edit_secret(|secret| secret.owners.clear());
+        world.user.is_deleting = true;
+
+        let step = |cluster| approach(&world.user, cluster, &world.grants, &[]);
+        assert_eq!(step(ClusterAvailability::Unreachable), "ClusterNotReady");
+        assert_eq!(step(ClusterAvailability::Reachable), "delete");
+
+        let claim = world.claim_for_deletion().unwrap();
+        assert_eq!(claim.username, owned.username);
+        assert_eq!((claim.managed, claim.certificates), (owned.managed, owned.certificates));
+    }
+}
+
+#[test]
+fn a_deleted_user_that_only_looks_restored_deletes_nothing() {
+    let mut world = restored("shop", SCRAM);
+    world.user.is_deleting = true;
+    let owner = World::ready(SCRAM).user;
+    assert_eq!(approach(&world.user, ClusterAvailability::Reachable, &world.grants, &[&owner]), "release");
+    assert_eq!(approach(&world.user, ClusterAvailability::Reachable, &Grants::default(), &[]), "release");
+
+    world.account.quotas.insert(QuotaKind::Fetch, 5.0);
+    assert_eq!(world.claim_for_deletion(), None);
 }
 
 #[test]
