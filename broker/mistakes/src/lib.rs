@@ -248,6 +248,10 @@ mistakes! {
         HeadIsNotRebuilt
         /// A replica deletes the records that another cluster has deleted from the head.
         LogFollowsAnotherOwnersStart
+        /// A cluster that takes its bucket back keeps the footers in which the other cluster has aborted its transactions.
+        AbortsOfAnotherOwnerStay
+        /// The newest state of a deleted topic is that of an owner from which the bucket was taken back.
+        AbandonedHistoryIsRestored
     }
     ShareAndStreams {
         /// An acknowledgement is confirmed before it is stored.

@@ -49,6 +49,20 @@ pub struct Entry {
     pub last_crc: u32,
 }
 
+/// A correction of the aborted transactions that footers list.
+#[derive(Clone, Debug)]
+pub enum Amendment {
+    /// These are aborted. They replace what a footer has said about the same transactions.
+    Abort(Vec<AbortedTransaction>),
+    /// These are not aborted, although a footer says so.
+    Withdraw(Vec<AbortedTransaction>),
+}
+
+/// Whether `all` has a transaction, even with another marker. Each history of a log may have ended it at another offset.
+pub fn has_transaction(all: &[AbortedTransaction], one: &AbortedTransaction) -> bool {
+    all.iter().any(|it| (it.producer_id, it.first_offset) == (one.producer_id, one.first_offset))
+}
+
 impl Writer {
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         out.put_u32(self.generation);
@@ -87,21 +101,20 @@ impl Entry {
         start..start + u64::from(self.snapshot_bytes)
     }
 
-    /// A copy of the verified data `object` whose footer also lists these transactions as aborted, with its entry. They
-    /// replace what the footer has said about the same transactions.
+    /// A copy of the verified data `object` with an amended footer, and its entry.
     pub fn amended(
         &self,
         object: &Bytes,
-        aborted: &[AbortedTransaction],
+        amendment: &Amendment,
         (writer, random): (Writer, u64),
     ) -> Result<(Self, Vec<Bytes>), FormatError> {
         let part = |range: Range<u64>| object.slice(range.start as usize..range.end as usize);
         let mut footer = crate::Footer::decode(&part(self.footer_range()), self)?;
 
-        for transaction in aborted.iter().filter(|it| it.overlaps(&(self.start..self.end))) {
-            let id = (transaction.producer_id, transaction.first_offset);
-            footer.aborted.retain(|known| (known.producer_id, known.first_offset) != id);
-            footer.aborted.push(*transaction);
+        let (Amendment::Abort(transactions) | Amendment::Withdraw(transactions)) = amendment;
+        footer.aborted.retain(|listed| !has_transaction(transactions, listed));
+        if let Amendment::Abort(aborted) = amendment {
+            footer.aborted.extend(aborted.iter().filter(|it| it.overlaps(&(self.start..self.end))));
         }
         footer.aborted.sort_by_key(|it| (it.last_offset, it.first_offset));
 

@@ -50,7 +50,7 @@ pub use clock::BackupClock;
 pub use codec::FormatError;
 pub use continuation::continued;
 pub use corrupt_reads::CorruptReads;
-pub use entry::{Entry, Page, Writer, containing};
+pub use entry::{Amendment, Entry, Page, Writer, containing, has_transaction};
 pub use error::{RemoteError, RemoteErrorKind};
 pub use footer::{Block, Footer};
 pub use garbage::{FolderListing, FolderSweep, Garbage, SweepOutcome};

@@ -23,6 +23,8 @@ pub struct TopicSelection {
     pub moment: Moment,
     /// Whether what no point names is left out.
     pub is_exact: bool,
+    /// The id of the cluster that restores it, which owns the bucket.
+    pub cluster_id: String,
 }
 
 /// A topic in one point.
@@ -77,16 +79,18 @@ impl TopicSelection {
 
     async fn newest_point(&self, reader: Reader<'_>) -> Result<String, Problem> {
         let mut names = reader.point_names().await?;
-
-        let mut search = sightings(reader, names.clone(), &self.name);
-        let newest = loop {
-            match search.try_next().await? {
-                Some(sighting) if self.id.is_none_or(|id| id == sighting.id) => break sighting,
-                Some(_) => {}
-                None => return Err(self.not_found(&format!("no recovery point in {} has a", reader.url()))),
-            }
+        let Some(mut newest) = self.newest_sighting(reader, &names).await? else {
+            return Err(self.not_found(&format!("no recovery point in {} has a", reader.url())));
         };
-        drop(search);
+
+        // A cluster from which the bucket was taken back may have had an earlier state of a topic that is deleted here.
+        if newest.point.cluster_id != self.cluster_id {
+            let continued = reader.continued_points(&names, &self.cluster_id).await?;
+            if let Some(sighting) = self.newest_sighting(reader, &continued).await? {
+                newest = sighting;
+                names = continued;
+            }
+        }
 
         let name = newest.point.name.clone();
         if self.id.is_some() {
@@ -102,6 +106,20 @@ impl TopicSelection {
 
         all.dedup_by_key(|sighting| sighting.id);
         Err(self.ambiguous(&all))
+    }
+
+    async fn newest_sighting(
+        &self,
+        reader: Reader<'_>,
+        points: &[String],
+    ) -> Result<Option<Sighting>, RemoteError> {
+        let mut search = sightings(reader, points.to_vec(), &self.name);
+        while let Some(sighting) = search.try_next().await? {
+            if self.id.is_none_or(|id| id == sighting.id) {
+                return Ok(Some(sighting));
+            }
+        }
+        Ok(None)
     }
 
     /// `subject` is what lacks the topic, up to the article.
@@ -168,6 +186,37 @@ impl Sighting {
 
     fn description(&self) -> String {
         format!("{} ({} offsets at {})", self.id, self.record_count, self.point.time.utc_text())
+    }
+}
+
+impl Reader<'_> {
+    /// Those of these points whose history the owner with this cluster id continues. If a cluster has taken the bucket back,
+    /// the points of the owners in between are left out. So are corrupt points.
+    async fn continued_points(self, names: &[String], cluster_id: &str) -> Result<Vec<String>, RemoteError> {
+        let reads = names.iter().map(|name| self.point(name).boxed());
+        let mut reads = futures::stream::iter(Vec::from_iter(reads)).buffered(CONCURRENT_POINTS);
+
+        let mut history: Vec<RecoveryPoint> = Vec::new();
+        let return_to = |history: &mut Vec<RecoveryPoint>, cluster_id: &str| {
+            mistakes::inject!(AbandonedHistoryIsRestored => return);
+            if let Some(last) = history.iter().rposition(|point| point.cluster_id == cluster_id) {
+                history.truncate(last + 1);
+            }
+        };
+        while let Some(read) = reads.next().await {
+            let point = match read {
+                Err(error) if error.is_corruption() => continue,
+                read => read?,
+            };
+            if let Some(point) = point {
+                return_to(&mut history, &point.cluster_id);
+                history.push(point);
+            }
+        }
+
+        // The owner may not have written a point since it took the bucket back.
+        return_to(&mut history, cluster_id);
+        Ok(history.into_iter().map(|point| point.name).collect())
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! - All changes go through a [`HeadWriter`], and count once it has replaced the head by compare-and-set.
 //! - `reconcile` and `repair` make the head a prefix of the log. `objects` appends to it, and `recopy` replaces it.
-//! - `rebuild` gets back what another owner has dropped, and `amend` corrects the footers after a recovery.
+//! - `rebuild` gets back what another owner has dropped, and `amend` corrects the footers after a recovery or a takeover.
 //! - `manifests` saves a copy of it if a recovery point waits for one.
 //! - `agreement` tells any replica which of its segments the bucket has.
 

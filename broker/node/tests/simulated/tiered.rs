@@ -112,6 +112,9 @@ impl Cluster {
             ..RemoteConfig::new(Arc::new(bucket.clone()))
         };
         change(&mut remote);
+        // A restored cluster has a new id. The others share one, as containers with the default do.
+        let first_letter = if remote.restore.is_some() { &name[..1] } else { "M" };
+        let cluster_id = format!("{first_letter}kU3OEVBNTcwNTJENDM2Qg");
 
         let env = world.host("client").boot();
         let bootstrap = vec![format!("{name}-1:9092,{name}-2:9092")];
@@ -136,7 +139,7 @@ impl Cluster {
             ];
 
             let format = Format {
-                cluster_id: "MkU3OEVBNTcwNTJENDM2Qg".to_owned(),
+                cluster_id: cluster_id.clone(),
                 node_id: NodeId(node),
                 log_dirs: vec![DIR.into()],
                 metadata_log_dir: DIR.into(),

@@ -44,11 +44,13 @@ impl<E: Env> Backup<E> {
         self.require_coordinator()?;
 
         let mut response = RestoreTopicResponse::default();
-        let outcome = if request.validate_only {
-            self.dry_run(request, &mut response.plan).await
-        } else {
-            self.start_topic_restore(request).await.map(|id| response.topic_id = id)
-        };
+        let mut outcome = self.plan_or_start(request, &mut response).await;
+        // A deleted topic's newest point may have expired while it was read. The second attempt chooses an older one that is
+        // kept, or says that there is none, instead of reporting damage.
+        if outcome.as_ref().is_err_and(|problem| problem.reason == RemoteErrorKind::Missing.name()) {
+            response = RestoreTopicResponse::default();
+            outcome = self.plan_or_start(request, &mut response).await;
+        }
 
         if let Err(problem) = outcome {
             let (reason, message) = fields(&problem, reasons::WAITING);
@@ -57,6 +59,18 @@ impl<E: Env> Backup<E> {
             response.reason = reason;
         }
         Ok(response)
+    }
+
+    async fn plan_or_start(
+        &self,
+        request: &RestoreTopicRequest,
+        response: &mut RestoreTopicResponse,
+    ) -> Result<(), Problem> {
+        if request.validate_only {
+            return self.dry_run(request, &mut response.plan).await;
+        }
+        response.topic_id = self.start_topic_restore(request).await?;
+        Ok(())
     }
 
     /// Fills in the `report` even if the restore would be refused.
@@ -166,6 +180,7 @@ impl<E: Env> Backup<E> {
             id: Some(request.source_id).filter(|id| *id != Uuid::ZERO),
             moment: moment(request, self.node.env.wall_clock())?,
             is_exact: request.is_exact,
+            cluster_id: self.node.cluster_id().to_owned(),
         })
     }
 

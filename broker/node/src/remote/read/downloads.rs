@@ -360,11 +360,21 @@ impl<E: Env, P: RemoteOwner<E>> Reads<E, P> {
 
         let entry =
             self.store.object_at(&folder, &stored.head, offset).await?.expect("the head has the offset");
-        Ok(Located {
-            entry,
-            footer: self.store.footer(&folder, &entry).await?,
-            agreed_end: end,
-            local_aborts,
-        })
+        let footer = self.store.footer(&folder, &entry).await?;
+
+        // A cluster that has taken the bucket over aborts the transactions that were open where its restore ended. This
+        // log may have committed them, so their records wait instead of being skipped.
+        let mut agreed_end = end;
+        if offset < local_start && end < stored.head.end() {
+            let is_foreign = |it: &&AbortedTransaction| {
+                it.last_offset >= end && !remote::has_transaction(&local_aborts, it)
+            };
+            agreed_end =
+                footer.aborted.iter().filter(is_foreign).map(|it| it.first_offset).fold(end, Ord::min);
+        }
+        if offset >= agreed_end {
+            return Err(self.gap(partition, offset..local_start));
+        }
+        Ok(Located { entry, footer, agreed_end, local_aborts })
     }
 }

@@ -4,13 +4,18 @@
 //! never uploaded, a recovery [aborts it](remote::lost_markers), but the footers still show it as committed. So before the
 //! new marker is uploaded, each object with its records is replaced by a copy that lists it. Until then the marker is on
 //! the disk, where reads find it.
+//!
+//! A restored cluster does the same once it has taken the bucket over. The original cluster may have committed those
+//! transactions, so it withdraws the aborts if it takes the bucket back.
 
 use bytes::Bytes;
 use env::{Env, PutCondition};
-use remote::{EndState, Entry};
+use model::Offset;
+use remote::{Amendment, EndState, Entry, has_transaction};
 use storage::AbortedTransaction;
 
 use super::head_writer::HeadWriter;
+use crate::remote::read::LogShape;
 use crate::remote::{RemoteError, RemoteOwner};
 
 impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
@@ -21,19 +26,62 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             return Ok(());
         }
 
-        let read = storage::aborted_across(self.partition, self.head.end()).await;
-        let mut unlisted =
-            read.map_err(|error| self.uploads.partitions.read_failed(self.partition, &error))?;
+        let mut unlisted = self.aborted_across_end().await?;
         unlisted.retain(|aborted| !state.aborted.iter().any(|listed| has_same_records(listed, aborted)));
         let Some(first_offset) = unlisted.iter().map(|aborted| aborted.first_offset).min() else {
             return Ok(());
         };
 
+        self.replace_footers(first_offset, &Amendment::Abort(unlisted)).await?;
+        tracing::info!(partition = %self.partition.topic_partition(), from = first_offset.0,
+            "marked transactions as aborted in the bucket, because a recovery has aborted them");
+
+        let last = self.head.objects.last().expect("the head has the copies");
+        *state = self.uploads.store.end_state(&self.folder, last).await?;
+        Ok(())
+    }
+
+    /// Removes the aborts whose markers a takeover has just truncated, unless the log aborts those transactions too.
+    pub(super) async fn withdraw_foreign_aborts(&mut self, log: &LogShape) -> Result<(), RemoteError> {
+        mistakes::inject!(AbortsOfAnotherOwnerStay => return Ok(()));
+        let end = self.head.end();
+        let Some(last) = self.head.objects.last().filter(|_| end > log.offsets.start) else { return Ok(()) };
+
+        let mut foreign = self.uploads.store.footer(&self.folder, last).await?.aborted.clone();
+        foreign.retain(|listed| listed.last_offset >= end);
+        if foreign.is_empty() {
+            return Ok(());
+        }
+        let own = self.aborted_across_end().await?;
+        foreign.retain(|listed| !has_transaction(&own, listed));
+        let Some(first_offset) = foreign.iter().map(|aborted| aborted.first_offset).min() else {
+            return Ok(());
+        };
+
+        tracing::warn!(partition = %self.partition.topic_partition(), from = first_offset.0,
+            "correcting a partition in the bucket, because another cluster has aborted transactions that this one has not");
+        let first_offset = first_offset.max(log.offsets.start);
+        if first_offset >= log.local_start {
+            // A new upload is right even if the cleaner has removed an abort, together with its records.
+            return self.truncate(first_offset).await;
+        }
+        // Only a tiered log lacks records on its disk, and that is never cleaned.
+        self.replace_footers(first_offset, &Amendment::Withdraw(foreign)).await
+    }
+
+    /// The transactions that the log aborts, and that are open where the head ends.
+    async fn aborted_across_end(&self) -> Result<Vec<AbortedTransaction>, RemoteError> {
+        let read = storage::aborted_across(self.partition, self.head.end()).await;
+        read.map_err(|error| self.uploads.partitions.read_failed(self.partition, &error))
+    }
+
+    /// Replaces the object with `offset`, and all later ones, by amended copies.
+    async fn replace_footers(&mut self, offset: Offset, amendment: &Amendment) -> Result<(), RemoteError> {
         let store = &self.uploads.store;
         let mut copies = Vec::new();
-        let mut next = first_offset.max(self.head.log_start);
+        let mut next = offset.max(self.head.log_start);
         while let Some(entry) = store.object_at(&self.folder, &self.head, next).await? {
-            copies.push(self.put_amended(&entry, &unlisted).await?);
+            copies.push(self.put_amended(&entry, amendment).await?);
             next = entry.end;
         }
 
@@ -49,21 +97,17 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             self.folder
         );
         self.protect_former_objects();
-
-        tracing::info!(partition = %self.partition.topic_partition(), from = start.0,
-            "marked transactions as aborted in the bucket, because a recovery has aborted them");
-        let last = self.head.objects.last().expect("the head has the copies");
-        *state = store.end_state(&self.folder, last).await?;
         Ok(())
     }
 
-    async fn put_amended(&self, entry: &Entry, aborted: &[AbortedTransaction]) -> Result<Entry, RemoteError> {
+    async fn put_amended(&self, entry: &Entry, amendment: &Amendment) -> Result<Entry, RemoteError> {
         let store = &self.uploads.store;
         let size_bytes = entry.snapshot_range().end;
         let _memory = self.uploads.reserve_upload(size_bytes).await;
 
         let name = (self.writer, self.uploads.context.node.env.random_u64());
-        let amend = |object: &Bytes| entry.verify(object).and_then(|()| entry.amended(object, aborted, name));
+        let amend =
+            |object: &Bytes| entry.verify(object).and_then(|()| entry.amended(object, amendment, name));
         let (copy, parts) = store.get_range(&entry.data_key(&self.folder), 0..size_bytes, amend).await?;
 
         store.put(&copy.data_key(&self.folder), parts, PutCondition::Always).await?;

@@ -56,6 +56,8 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             }
         }
 
+        // A rebuild replaces the head, and with it the writer.
+        let is_takeover = self.is_takeover();
         if Box::pin(self.rebuild(log)).await? {
             divergence = log.divergence(&self.head);
         }
@@ -77,6 +79,9 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
                 "truncating a partition in the bucket, because its replicas have lost those records; the objects are kept \
                  for ottla.remote.delete.delay.ms");
             self.truncate(offset).await?;
+            if is_takeover {
+                Box::pin(self.withdraw_foreign_aborts(log)).await?;
+            }
             self.commit().await?;
         }
         Ok(Reconciled::HeadIsPrefix)

@@ -2,6 +2,7 @@
 
 use super::backup::with_backup;
 use super::mishaps::{TIERED, UNTIL_SWEPT};
+use super::topic_restore::newest;
 use super::*;
 
 impl Cluster {
@@ -16,17 +17,21 @@ impl Cluster {
         self.restored(name, take_over).await
     }
 
-    async fn boot_all(&self) {
+    pub(super) async fn boot_all(&self) {
         (0..3).for_each(|node| self.boot(node));
         self.until(async || self.client.broker(NodeId(1), client::Lane::Shared).await.is_ok()).await;
     }
 
     /// As the runbook's way back says.
-    async fn take_back(&mut self) {
+    pub(super) async fn take_back(&mut self) {
+        self.boot_as_owner().await;
+        self.until(async || self.head().is_some_and(|head| head.writer.generation == 3)).await;
+    }
+
+    async fn boot_as_owner(&mut self) {
         self.destroy().await;
         self.remote.takeover_generation = 3;
         self.boot_all().await;
-        self.until(async || self.head().is_some_and(|head| head.writer.generation == 3)).await;
     }
 
     async fn restore_reason(&self) -> String {
@@ -122,6 +127,29 @@ fn the_retention_of_another_owner_deletes_nothing_of_a_cluster_that_takes_its_bu
             assert_eq!(first.restored("c", |_| {}).await.read().await, Vec::from_iter(0..60));
         });
     }
+}
+
+#[test]
+fn a_deleted_topic_is_restored_as_its_own_cluster_has_left_it() {
+    with_backup(async |first| {
+        first.remote.delete_delay = 600 * SECOND;
+        first.restart().await;
+        first.write(0..10).await;
+        let early = first.point().await;
+        first.write(10..30).await;
+        first.point().await;
+        first.delete_topic().await;
+
+        let mistake = first.replaced_by("b", &early).await;
+        mistake.point().await;
+        mistake.destroy().await;
+
+        first.boot_as_owner().await;
+        first.until(async || first.status().await.generation == 3).await;
+        first.point().await;
+        first.restore_topic(&newest()).await;
+        assert_eq!(first.read().await, Vec::from_iter(0..30));
+    });
 }
 
 /// The second owner's records would continue the point in this partition, but not in one that the first had written to.

@@ -269,6 +269,52 @@ fn a_tiered_transaction_that_a_recovery_aborts_stays_aborted_in_the_bucket() {
     });
 }
 
+/// The other cluster's restore ends within the transaction, so it aborts that and amends the footer.
+#[test]
+fn a_cluster_that_takes_its_bucket_back_has_its_committed_transactions() {
+    for is_tiered in [true, false] {
+        with_backup(async |first| {
+            first.configure(if is_tiered { &TIERED } else { &[] }).await;
+            first.configure(&[("segment.ms", "500")]).await;
+            first.write(0..20).await;
+            first.point().await;
+
+            let mut transfer = first.writer(1);
+            transfer.write(20).await;
+            first.world.sleep(SECOND).await;
+            first.writer(2).write(21).await;
+            transfer.write(22).await;
+            transfer.commit().await;
+            first.until(async || first.head().is_some_and(|head| head.end() == Offset(21))).await;
+            if is_tiered {
+                first.until(async || first.offset(OffsetSpec::EarliestLocal).await == Some(21)).await;
+                // Otherwise the restart would find the deleted segment's file.
+                first.world.sleep(10 * SECOND).await;
+            }
+
+            first.destroy().await;
+            let mistake = first.restored("b", |config| config.takes_over = true).await;
+            mistake.until(async || mistake.head().is_some_and(|head| head.end() == Offset(22))).await;
+            assert_eq!(mistake.read().await, Vec::from_iter(0..20));
+            mistake.destroy().await;
+
+            if is_tiered {
+                // Until the bucket is taken back, a consumer waits at the record instead of skipping it.
+                first.boot_all().await;
+                first.world.sleep(10 * SECOND).await;
+                assert_eq!(first.fetch(20).await, (ErrorCode::KafkaStorageError, false));
+            }
+
+            first.take_back().await;
+            first.writer(2).commit().await;
+            assert_eq!(first.read().await, Vec::from_iter(0..23));
+
+            let point = first.requested_point().await;
+            assert_eq!(first.restored_exactly("c", &point).await.read().await, Vec::from_iter(0..23));
+        });
+    }
+}
+
 /// The transaction is open at the cut, and the point's manifest ends between its records.
 #[test]
 fn an_exact_restore_aborts_what_was_open_at_the_cut() {

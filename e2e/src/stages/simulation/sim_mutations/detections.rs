@@ -253,6 +253,10 @@ pub fn detecting_test(mistake: Mistake) -> Test {
             Node.test("tiered::last_points::nodes_that_stop_together_write_a_last_point"),
         Mistake::HeadIsNotRebuilt =>
             Node.test("tiered::takeovers::a_cluster_that_takes_its_bucket_back_has_its_tiered_records"),
+        Mistake::AbortsOfAnotherOwnerStay =>
+            Node.test("tiered::transactions::a_cluster_that_takes_its_bucket_back_has_its_committed_transactions"),
+        Mistake::AbandonedHistoryIsRestored =>
+            Node.test("tiered::takeovers::a_deleted_topic_is_restored_as_its_own_cluster_has_left_it"),
         Mistake::LogFollowsAnotherOwnersStart =>
             Node.test("tiered::takeovers::the_retention_of_another_owner_deletes_nothing_of_a_cluster_that_takes_its_bucket_back"),
         Mistake::HeadForgetsItsManifests =>

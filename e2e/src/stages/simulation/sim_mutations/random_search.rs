@@ -68,6 +68,8 @@ const UNSEARCHED_MISTAKES: &[Mistake] = &[
     Mistake::EndedTransactionHasOriginals,
     Mistake::FillersAreServedAsTheyAre,
     Mistake::LogFollowsAnotherOwnersStart,
+    Mistake::AbortsOfAnotherOwnerStay,
+    Mistake::AbandonedHistoryIsRestored,
 ];
 /// The percentage of their mistakes that the basic and queue workloads must find.
 const DETECTED_PERCENT_MIN: usize = 95;
