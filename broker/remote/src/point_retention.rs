@@ -90,14 +90,13 @@ impl PointRetention {
 
         let delay_ms = i64::try_from(self.delay.as_millis()).unwrap_or(i64::MAX);
         let is_older = |time: TimestampMs, age_ms: i64| now.0.saturating_sub(time.0).max(0) >= age_ms;
-        let latest_times = latest_times(points, now);
-        let mut periodic = self.periodic(points, &latest_times);
+        let mut periodic = self.periodic(points, &raised_times(points, now));
         periodic.extend(self.periodic(points, &earliest_times(points, now)));
 
         let mut expired = Vec::new();
         let mut successor_time = None;
         let mut precedes_unfinished = false;
-        for (ListedPoint { name, state }, time) in points.iter().zip(latest_times).rev() {
+        for (ListedPoint { name, state }, time) in points.iter().zip(latest_times(points, now)).rev() {
             let has_expired = match *state {
                 PointState::Abandoned => true,
                 PointState::Unfinished => {
@@ -165,7 +164,7 @@ fn earliest_times(points: &[ListedPoint], now: TimestampMs) -> Vec<TimestampMs> 
 
 /// Each point's time if the clocks that went back were wrong: no point is older than an earlier one. A time in the future
 /// does not count, or it would keep all later points until then.
-fn latest_times(points: &[ListedPoint], now: TimestampMs) -> Vec<TimestampMs> {
+fn raised_times(points: &[ListedPoint], now: TimestampMs) -> Vec<TimestampMs> {
     let mut latest = TimestampMs(i64::MIN);
     let raised = Vec::from_iter(points.iter().map(|point| {
         let time = point.state.time().filter(|time| *time <= now)?;
@@ -173,6 +172,16 @@ fn latest_times(points: &[ListedPoint], now: TimestampMs) -> Vec<TimestampMs> {
         Some(latest)
     }));
     capped_by_successors(raised.into_iter(), now)
+}
+
+/// The latest time at which each point can have been written. While a clock stays behind, nothing shows how much time
+/// passes, so its points may be as new as the next one with a time that fits.
+fn latest_times(points: &[ListedPoint], now: TimestampMs) -> Vec<TimestampMs> {
+    let fitting = points
+        .iter()
+        .zip(raised_times(points, now))
+        .map(|(point, raised)| point.state.time().filter(|time| (raised..=now).contains(time)));
+    capped_by_successors(Vec::from_iter(fitting).into_iter(), now)
 }
 
 /// A point without a time gets that of its successor.

@@ -79,6 +79,16 @@ fn a_point_from_the_past_does_not_expire_its_predecessor_early() {
 }
 
 #[test]
+fn the_points_of_a_clock_that_was_behind_are_kept_for_the_whole_delay() {
+    let mut points = [0, 30, 60, 90].map(complete);
+    points[1].state = PointState::Whole(time(30 - DAY));
+    points[2].state = PointState::Whole(time(60 - DAY));
+
+    assert!(for_an_hour().expired(&points, time(119)).is_empty());
+    assert_eq!(for_an_hour().expired(&points, time(150)), [0, 30, 60].map(name));
+}
+
+#[test]
 fn a_wrong_time_takes_no_period_from_the_right_ones() {
     let retention = PointRetention { hourly_count: 3, ..for_an_hour() };
     for wrong in [-2 * DAY, 2 * DAY] {
