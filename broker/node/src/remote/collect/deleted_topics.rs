@@ -85,6 +85,8 @@ enum Trigger {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum TopicState {
     Removed,
+    /// All that was found is removed, but the mark stays, because the store's listings have been incomplete.
+    Watched,
     KeptByPoints,
     /// Objects were deleted, so the next round looks again.
     Shrinking,
@@ -215,6 +217,7 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
             round.has_deleted |= removed == Ok(TopicState::Shrinking);
             match removed {
                 Ok(TopicState::Removed) => drop(removal.known.remove(&id)),
+                Ok(TopicState::Watched) => {}
                 Ok(TopicState::KeptByPoints) => {
                     round.leave(
                         id,
@@ -440,10 +443,24 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
             state = state.max(self.remove_partition(*partition, generation, points).await?);
         }
 
-        if state == TopicState::Removed {
-            self.deletions.delete_all(&mut vec![Garbage::deletion_mark(id)]).await?;
+        if state != TopicState::Removed {
+            return Ok(state);
         }
-        Ok(state)
+        if self.may_have_unlisted_objects(id).await? {
+            return Ok(TopicState::Watched);
+        }
+        self.deletions.delete_all(&mut vec![Garbage::deletion_mark(id)]).await?;
+        Ok(TopicState::Removed)
+    }
+
+    /// Only a listing finds an object that nothing references. After incomplete ones, the rounds of a second deletion delay
+    /// look again. Going on for longer would make them ever more expensive on a store that never lists everything.
+    async fn may_have_unlisted_objects(&self, id: Uuid) -> Result<bool, RemoteError> {
+        if !self.store.has_incomplete_listings() {
+            return Ok(false);
+        }
+        let mark = self.stored_mark(id).await?;
+        Ok(mark.is_some_and(|mark| !self.context.has_delay_passed(self.context.end_of_delay(mark.time))))
     }
 
     /// The head goes first, so that it never references a missing object.

@@ -164,7 +164,32 @@ fn a_deleted_topic_is_erased_although_no_listing_has_it() {
 
         cluster.delete_earlier_points().await;
         assert!(cluster.await_erasure().await.is_empty());
-        assert_eq!(cluster.objects(""), []);
+        assert_eq!(cluster.objects(""), cluster.objects("/deleted"));
+
+        cluster.until(async || cluster.objects("").is_empty()).await;
+    });
+}
+
+#[test]
+fn an_unlisted_object_of_a_deleted_topic_goes_once_the_store_lists_it() {
+    with_backup(async |cluster| {
+        cluster.write_points_only_on_request().await;
+        cluster.write(0..60).await;
+        cluster.requested_point().await;
+
+        // As after an upload that has replaced a small object.
+        let (key, bytes) = cluster.objects(".data").remove(0);
+        let orphan = format!("{}-0000000000000001.data", key.rsplit_once('-').unwrap().0);
+        cluster.bucket.with_objects(|objects| objects.insert(orphan.clone(), bytes));
+        cluster.bucket.omit_from_listings(|_, name| name.ends_with(".data"));
+
+        cluster.delete_topic().await;
+        cluster.delete_earlier_points().await;
+        cluster.await_erasure().await;
+        assert_eq!(Vec::from_iter(cluster.objects(".data").into_iter().map(|(key, _)| key)), [orphan]);
+
+        cluster.bucket.list_everything();
+        cluster.until(async || cluster.objects("").is_empty()).await;
     });
 }
 
