@@ -111,13 +111,16 @@ pub(super) fn next_steps(topics: &[Topic], readiness: Readiness) -> Vec<Step> {
 
     let step = |topic: &Topic| {
         if topic.fence == Fence::Void {
-            return Step::Lift;
+            // A restore of the source can bring back the fence of a promotion that has ended. The link
+            // has the permission to lift that only while the copy is marked.
+            return if topic.is_promoting { Step::Lift } else { Step::Cancel };
         }
 
         if topic.fence == Fence::Own {
-            // The first release set fences without marking the copy.
+            // The first release set fences without marking the copy. Otherwise the fence was meant for
+            // an earlier copy, and must not promote this one unasked.
             if !topic.is_promoting {
-                return Step::Begin;
+                return if topic.is_desired { Step::Begin } else { Step::Cancel };
             }
             // A reverted promotion still finishes if it can.
             let is_abandoned = !topic.is_desired && (is_stuck || is_partial);
@@ -209,6 +212,8 @@ mod tests {
             ),
             ("not reverted, long failure", &[delayed(Delay::FailedRequest, 900, FENCED)], &[Wait]),
             ("cancelled", &[reverted(Topic { fence: Fence::Void, ..DRAINED })], &[Lift]),
+            ("a restored fence", &[reverted(Topic { fence: Fence::Void, ..NEW })], &[Cancel]),
+            ("the fence of an earlier copy", &[reverted(Topic { fence: Fence::Own, ..NEW })], &[Cancel]),
             ("cancelled, and requested again", &[Topic { fence: Fence::Void, ..DRAINED }], &[Lift]),
         ];
         for (name, topics, expected) in cases {
