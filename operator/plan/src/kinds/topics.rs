@@ -99,7 +99,9 @@ pub fn changes(desired: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> 
     let has = live.partition_count;
     let wants = desired.requested_partitions().unwrap_or(live.partition_count);
     if wants < has {
-        let message = format!("the topic has {has} partitions, which can grow but not shrink to {wants}");
+        let message = format!(
+            "the topic has {has} partitions, which can grow but not shrink to {wants}: set {has} or more, or remove the field"
+        );
         return Err(Violation { path: "spec.partitions".to_owned(), message });
     }
 

@@ -18,14 +18,8 @@ const UNKNOWN_DEFAULT_ADVICE: &str =
 pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     let Some(resource) = lines.entry.topic() else { return };
 
-    if resource.spec.adopt && external::keeps(fleets, lines.entry, Deletable::Configs) {
-        let message =
-            "adopts the topic if it exists: the configs of the spec are set, and its others are kept";
-        lines.add(Reason::DependsOnLiveState, "spec.adopt", message);
-    } else if resource.spec.adopt {
-        let message = "adopts the topic if it exists: configs that the spec lacks are reset, which can shorten its retention; \
-                       those from a restore or a link are kept";
-        lines.add(Reason::DependsOnLiveState, "spec.adopt", message);
+    if resource.spec.adopt {
+        add_adoption(fleets, "if it exists", lines);
     } else if resource.spec.restore.is_some() {
         lines.add(
             Reason::Created,
@@ -37,6 +31,15 @@ pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
         let size = count.map(|count| format!(" with {}", partitions(count))).unwrap_or_default();
         lines.add(Reason::Created, "", format!("is created{size}"));
     }
+}
+
+fn add_adoption(fleets: Fleets<'_>, condition: &str, lines: &mut Lines<'_>) {
+    let effect = if external::keeps(fleets, lines.entry, Deletable::Configs) {
+        "the configs of the spec are set, and its others are kept"
+    } else {
+        "configs that the spec lacks are reset, which can shorten its retention; those from a restore or a link are kept"
+    };
+    lines.add(Reason::DependsOnLiveState, "spec.adopt", format!("adopts the topic {condition}: {effect}"));
 }
 
 pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
@@ -54,6 +57,12 @@ pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Line
     };
     let Some(after) = apply(fleets, entries, &before, lines) else { return };
     let topics = Pair { old: &before, new: &after };
+
+    // The field is usually added because the resource has stalled, so the topic is not as that resource has left it.
+    let adopts = entries.map(|entry| entry.topic().is_some_and(|topic| topic.spec.adopt));
+    if adopts.new && !adopts.old && entries.old.id == entries.new.id {
+        add_adoption(fleets, "unless it owns it already", lines);
+    }
 
     add_losses(fleets, entries.old, clusters, topics, lines);
     if let Some(clusters) = clusters {

@@ -22,8 +22,7 @@ pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     }
 
     if user.spec.adopt {
-        let message = "adopts the principal if it exists, and replaces the credentials, ACLs and quotas that the spec declares";
-        lines.add(Reason::DependsOnLiveState, "spec.adopt", message);
+        add_adoption("if it exists", lines);
     } else {
         lines.add(Reason::Created, "", "is created");
     }
@@ -32,6 +31,13 @@ pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
         lines.add(Reason::PermissionWidened, "", "is a super user, and may do everything");
     }
     add_acl_changes(&user, &Pair { old: BTreeSet::new(), new: granted_acls(&user, cluster) }, lines);
+}
+
+fn add_adoption(condition: &str, lines: &mut Lines<'_>) {
+    let message = format!(
+        "adopts the principal {condition}, and replaces the credentials, ACLs and quotas that the spec declares"
+    );
+    lines.add(Reason::DependsOnLiveState, "spec.adopt", message);
 }
 
 pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
@@ -56,6 +62,10 @@ pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Line
             "is no longer granted, and loses its credentials, ACLs and quotas",
         );
         return;
+    }
+
+    if users.new.spec.adopt && !users.old.spec.adopt && entries.old.id == entries.new.id {
+        add_adoption("unless it owns it already", lines);
     }
 
     let mut acls = sides.map(|(user, cluster)| granted_acls(user, cluster));

@@ -41,6 +41,22 @@ fn a_shorter_retention_is_a_loss_however_it_comes_about() {
 }
 
 #[test]
+fn an_adoption_by_a_resource_that_exists_is_not_safe() {
+    let old = shop();
+    let topic = old.set("orders", "spec/adopt", "true");
+    old.expect(
+        &topic,
+        &["unknown …adopts the topic unless it owns it already: configs that the spec lacks are reset"],
+    );
+    topic.expect(&old, &["safe"]);
+
+    old.expect(
+        &old.set("billing", "spec/adopt", "true"),
+        &["unknown …adopts the principal unless it owns it already"],
+    );
+}
+
+#[test]
 fn a_retention_that_does_not_apply_is_no_loss() {
     let compacted = shop().set("orders", "spec/config/cleanup.policy", "compact");
     compacted.expect(&compacted.set("orders", RETENTION, "1"), &["safe"]);
@@ -102,7 +118,10 @@ fn a_loss_says_whether_the_backup_covers_it() {
 fn partitions_and_replicas() {
     let old = shop();
     old.expect(&old.set("orders", "spec/partitions", "7"), &["irreversible …6 -> 7"]);
-    old.expect(&old.set("orders", "spec/partitions", "5"), &["refused …not shrink to 5 (f.yaml:3)"]);
+    old.expect(
+        &old.set("orders", "spec/partitions", "5"),
+        &["refused …not shrink to 5: set 6 or more, or remove the field (f.yaml:3)"],
+    );
     old.expect(&old.set("payments", "spec/partitions", "4"), &["irreversible …3 -> 4"]);
     old.expect(&old.set("payments", "spec/partitions", "2"), &["unknown …refused if"]);
     old.expect(
