@@ -58,6 +58,15 @@ fn a_problem_is_named_once_and_blocks_nothing() {
 }
 
 #[test]
+fn the_next_partition_with_missing_records_is_named_after_the_first_is_repaired() {
+    let mut world = running(BUCKET, 1);
+    for partition in ["orders-0", "orders-1"] {
+        report(&mut world, Some(("RemoteRecordsMissing", partition)));
+        assert!(world.condition(REMOTE_STORAGE_READY).unwrap().message.ends_with(partition));
+    }
+}
+
+#[test]
 fn an_existing_cluster_is_told_to_raise_the_feature() {
     let mut world = running(BUCKET, 0);
     assert_eq!(report(&mut world, None), "False RemoteStorageNotEnabled");

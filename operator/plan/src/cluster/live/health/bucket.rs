@@ -64,8 +64,11 @@ pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
     let finding = if let Some((reason, message, _)) = failing.first() {
         let pods: Vec<String> = failing.iter().filter(|it| it.0 == *reason).map(|it| it.2.clone()).collect();
         let mut text = format!("{}: ", listed(&pods, ", "));
-        // These name the generation for a takeover, which must be current.
-        let is_stable = matches!(reason, Reason::BucketOwnedByOtherCluster | Reason::RemoteLogConflict);
+        // These name the generation for a takeover, or the partition to repair next, which must be current.
+        let is_stable = matches!(
+            reason,
+            Reason::BucketOwnedByOtherCluster | Reason::RemoteLogConflict | Reason::RemoteRecordsMissing
+        );
         let part = if is_stable { &mut text } else { &mut detail.0 };
         part.push_str(&message[..message.floor_char_boundary(DETAIL_BYTES_MAX)]);
         Finding::new(false, *reason, text)
