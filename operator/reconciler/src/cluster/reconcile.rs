@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use api::{KafkaClusterStatus, PointRequestState};
 use env::Env;
-use plan::Reason;
 use plan::cluster::were_all_nodes_ready;
+use plan::{Kind, Reason};
 
 use super::act::{ActOutcome, act};
-use super::observe::Discovery;
+use super::observe::{Discovery, Resource};
 use super::{Worker, observe, settled, status};
 use crate::catalog::Key;
 
@@ -55,6 +55,13 @@ pub(super) async fn reconcile<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Re
         discovery = Discovery::Lists;
     };
 
+    // The garbage collector may have deleted the StatefulSets since the resource was read. A new one would outlive the
+    // cluster for a moment, and could leave a PVC with an empty cluster, which a rebuild would use instead of its backup.
+    let set_count = observed.facts.objects.keys().filter(|id| id.kind == Kind::StatefulSet).count();
+    if set_count < spec.pools.len() && !still_exists(worker, key, &resource).await? {
+        return Ok(Next::AtOnce);
+    }
+
     let resume = || plan::cluster::resumed_balancer(&observed.facts, worker.context.env.now());
     worker.balancers.lock().entry(key.clone()).or_insert_with(resume);
 
@@ -64,6 +71,13 @@ pub(super) async fn reconcile<E: Env>(worker: &Worker<E>, key: &Key) -> kube::Re
     // 4. Write the status.
     let status = status::report(worker, key, &resource, &outcome).await?;
     Ok(Next::after(&outcome, &status).min(Next::for_point_requests(&resource.status, &status)))
+}
+
+async fn still_exists<E: Env>(worker: &Worker<E>, key: &Key, resource: &Resource) -> kube::Result<bool> {
+    let current = observe::resource(&worker.context, key).await?;
+    Ok(current.is_some_and(|current| {
+        current.metadata().uid == resource.metadata().uid && current.metadata().deletion_timestamp.is_none()
+    }))
 }
 
 /// When a cluster is reconciled again, unless a watch event comes first.
