@@ -19,10 +19,11 @@ const LIMIT: Duration = Duration::from_secs(24 * 3600);
 /// The last lines of `--examples` name those that have failed.
 const EXAMPLE_LINES_MAX: usize = 20;
 /// What the seeds must have done at least once. Otherwise a rule of the ledger has had nothing to judge.
-const REQUIRED_COUNTS: [&str; 13] = [
+const REQUIRED_COUNTS: [&str; 14] = [
     "losses judged",
     "records behind the group",
     "logins",
+    "logins with a denied topic",
     "pins",
     "restored topics",
     "restored clusters",

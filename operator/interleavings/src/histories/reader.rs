@@ -196,6 +196,11 @@ pub async fn try_login(
 
     let mut readable = BTreeSet::new();
     for topic in topics {
+        // A fetch would report a topic that the user may not even describe as unknown.
+        if client.topic(topic).await.is_err_and(|error| error.is_denied()) {
+            continue;
+        }
+
         // The broker checks the permission before the offset, and this offset spares it the read.
         let beyond_end = Offset(1 << 40);
         match client.fetch_batches(&TopicPartition::new(topic, PartitionIndex(0)), beyond_end).await {

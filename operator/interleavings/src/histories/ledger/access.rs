@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Ledger, Millis};
 use crate::histories::finding::Symptom;
+use crate::histories::site::USER_GROUP;
 
 /// The result of every known password, and what Kubernetes has for the users.
 #[derive(Debug, Default)]
@@ -67,6 +68,13 @@ impl Ledger {
             }
         }
         self.count("logins", view.logins.len());
+
+        // The group's stand-in needs no login, so only the others show that a refused fetch is recognised.
+        let is_restricted = |login: &&Login| {
+            login.user != USER_GROUP
+                && login.readable.as_ref().is_some_and(|readable| *readable != view.topics)
+        };
+        self.count("logins with a denied topic", view.logins.iter().filter(is_restricted).count());
     }
 
     fn check_password_stays_revoked(&mut self, login: &Login, is_current: bool) {
