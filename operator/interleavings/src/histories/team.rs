@@ -62,11 +62,21 @@ pub struct Team {
     backup_began: Millis,
     /// Whether a drill has taken the bucket, and the main cluster has not taken it back.
     is_bucket_taken: bool,
+    /// When a drill was last told to take the bucket.
+    bucket_taken_at: Millis,
+    /// Whether a drill has had the bucket for a deletion delay. The manual warns that it then deletes tiered records.
+    has_forfeited_records: bool,
     link: Option<links::Link>,
     /// Every user and password that a Secret has had, the oldest first.
     passwords: Vec<(String, String)>,
     /// When the last fault of the surroundings ends.
     faults_end: Millis,
+    /// When the store's listings were last short.
+    short_listings_end: Millis,
+    /// When a broker's clock was last wrong.
+    wrong_clock_end: Millis,
+    /// Whether that was so during the last erasure.
+    has_erased_with_wrong_clock: bool,
     /// Makes the names of links and restored topics unique.
     name_count: usize,
 }
@@ -88,9 +98,14 @@ impl Team {
             has_current_backup: false,
             backup_began: 0,
             is_bucket_taken: false,
+            bucket_taken_at: 0,
+            has_forfeited_records: false,
             link: None,
             passwords: Vec::new(),
             faults_end: 0,
+            short_listings_end: 0,
+            wrong_clock_end: 0,
+            has_erased_with_wrong_clock: false,
             name_count: 0,
         }
     }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::log::Log;
 use super::{Ledger, Millis, RecordId};
 use crate::histories::finding::Symptom;
 use crate::histories::site::{Site, TopicAt};
@@ -47,7 +48,7 @@ impl Ledger {
         }
     }
 
-    /// The cluster that was to delete the erased records has lost its bucket.
+    /// The cluster that was to delete the erased records has lost its bucket, or says why it keeps them.
     pub fn cancel_erasure(&mut self) {
         self.erasure = None;
     }
@@ -60,15 +61,31 @@ impl Ledger {
     }
 
     /// Rule 6: erased records have left the bucket. `in_bucket` is called only once they are due.
-    pub fn judge_erasure(&mut self, now: Millis, in_bucket: impl FnOnce() -> BTreeMap<RecordId, String>) {
+    pub fn judge_erasure(&mut self, now: Millis, in_bucket: impl FnOnce() -> BTreeSet<(RecordId, String)>) {
         let Some(erasure) = self.erasure.take_if(|erasure| now >= erasure.deadline) else { return };
 
         // A link back copies erased records into the cluster again.
         let live =
             self.live_logs(Site::Main).into_iter().flat_map(|log| self.logs[log].owed(&self.records, now));
         let returned = BTreeSet::from_iter(live.map(|place| place.record));
+        // A new copy uploads them even if it loses them before any view.
+        let is_new_copy = |log: &Log| {
+            let was_copy = log.is_copy || log.last_copied_at.is_some();
+            log.topic.site == Site::Main && was_copy && log.found_at > erasure.requested_at
+        };
+        let mut new_copies = BTreeSet::new();
+        for log in &self.logs {
+            let is_restored_copy =
+                log.last_view.restored_from.as_ref().is_some_and(|id| new_copies.contains(id));
+            if is_new_copy(log) || is_restored_copy {
+                new_copies.insert(&log.id);
+            }
+        }
+
         let mut left = in_bucket();
-        left.retain(|record, _| erasure.records.contains(record) && !returned.contains(record));
+        left.retain(|(record, _)| erasure.records.contains(record) && !returned.contains(record));
+        left.retain(|(_, key)| !new_copies.iter().any(|id| key.contains(*id)));
+        let left = BTreeMap::from_iter(left);
 
         self.count("erasures", 1);
         if let Some((_, key)) = left.first_key_value() {

@@ -140,7 +140,9 @@ impl Ledger {
             log.entries.values_mut().for_each(|entry| entry.is_gone = true);
 
             let inherited = Vec::from_iter(log.last_view.own_configs.keys().copied());
+            let viewed_at = log.viewed_at;
             self.statements_of(target).guard_inherited(inherited.into_iter());
+            self.copy_stated_values(now, &TopicAt::new(source, &target.name), target, viewed_at);
         }
         let circumstances = [Circumstance::Switched].into();
         self.handovers.insert(target.clone(), Handover { records, circumstances, copy_start: None });

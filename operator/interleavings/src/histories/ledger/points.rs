@@ -65,7 +65,7 @@ pub(super) struct Backup {
 
 impl Point {
     /// Whether the manual says that the point exists at `time`.
-    fn is_kept(&self, time: Millis) -> bool {
+    pub fn is_kept(&self, time: Millis) -> bool {
         !self.is_given_up && (!self.pins.is_empty() || time < self.time + DELETE_DELAY - MARGIN)
     }
 }
@@ -165,10 +165,13 @@ impl Ledger {
         let log =
             points.find_map(|point| point.logs.iter().find(|log| self.logs[**log].topic.name == name))?;
 
-        // The newest point before a time may be one that the ledger has not heard of, which lacks a deleted topic.
+        // The newest point before a time may be one that the ledger has not heard of, which lacks a topic that was
+        // deleted or excluded.
         let log = &self.logs[*log];
+        let is_deleted = log.final_records.is_some() && !log.is_lost;
         let may_be_deleted = self.waived_at(&log.topic, Waiver::Deletion) >= Some(log.found_at);
-        (!(may_be_deleted && matches!(choice, Choice::Until(_)))).then(|| log.id.clone())
+        let may_be_absent = is_deleted || may_be_deleted || self.backup.excluded.contains(name);
+        (!(may_be_absent && matches!(choice, Choice::Until(_)))).then(|| log.id.clone())
     }
 
     /// Ottla says that it has deleted these points.

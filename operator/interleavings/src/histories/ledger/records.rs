@@ -100,6 +100,14 @@ impl Ledger {
         self.count("acknowledged records", 1);
     }
 
+    /// The group has found that a partition starts after its offset, and continues at the start. Rule 1 judges that loss.
+    pub fn reset_group(&mut self, topic: &TopicAt, partition: usize, start: i64) {
+        let Some(&log) = self.live.get(topic) else { return };
+        let deleted =
+            self.logs[log].entries.keys().filter(|it| it.partition == partition && it.offset < start);
+        self.records.passed.extend(deleted.map(|place| place.record));
+    }
+
     /// The group has processed a record. It commits its offset afterwards.
     pub fn consume(&mut self, record: RecordId) {
         self.records.passed.insert(record);

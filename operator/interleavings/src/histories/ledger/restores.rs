@@ -7,6 +7,7 @@ use super::points::MARGIN;
 use super::topics::described;
 use super::{Choice, ClusterView, Key, Ledger, LogId, Millis, Place, TopicView, TransactionId, Waiver};
 use crate::histories::finding::{Circumstance, Symptom};
+use crate::histories::scale::DELETE_DELAY;
 use crate::histories::site::{Site, TopicAt};
 
 /// A restore that the team has asked for.
@@ -128,12 +129,17 @@ impl Ledger {
     /// The log from which a topic with this id is restored, and the records that the restore must have.
     fn promised_records(&self, now: Millis, request: &Request, id: &str) -> Option<(LogId, BTreeSet<Place>)> {
         let choice = &request.choice;
-        let (point, source) = self.candidate_points(choice, request.time).find_map(|point| {
+        // The newest point never expires. For a deleted topic, only an older one that is still kept is promised.
+        let candidates = self.candidate_points(choice, request.time).enumerate();
+        let mut kept = candidates.filter(|(age, point)| *age == 0 || point.is_kept(request.time));
+        let (point, source) = kept.find_map(|(_, point)| {
             Some((point, point.logs.iter().copied().find(|log| self.logs[*log].id == id)?))
         })?;
         let log = &self.logs[source];
 
-        let committed_before = match (choice, log.covered_at) {
+        // The point that covers a deletion expires like any other.
+        let covered_at = log.covered_at.filter(|time| request.time < time + DELETE_DELAY - MARGIN);
+        let committed_before = match (choice, covered_at) {
             (Choice::Latest, Some(covered_at))
                 if self.logs[source].final_records.is_some() && covered_at < request.time =>
             {

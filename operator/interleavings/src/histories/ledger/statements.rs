@@ -51,7 +51,8 @@ pub struct TopicManifest {
 pub(super) struct Statements {
     settings: BTreeMap<(Key, Setting), Millis>,
     waivers: BTreeMap<Waiver, Millis>,
-    guarded: BTreeSet<Key>,
+    /// The guarded keys, each with its last value in Git if it comes from there.
+    guarded: BTreeMap<Key, Option<String>>,
     /// Whether a plan has announced other configs since a restore or a switch was requested.
     is_announced: bool,
 }
@@ -103,7 +104,7 @@ impl Statements {
             return;
         }
         for key in keys {
-            self.guarded.insert(key);
+            self.guarded.insert(key, None);
             // The manifest was silent before the topic had this config.
             self.settings.remove(&(key, Setting::Default));
         }
@@ -148,10 +149,13 @@ impl Ledger {
         let statements = self.statements_of(&manifest.topic);
         for key in Key::ALL {
             if let Some(value) = manifest.configs.get(&key) {
-                statements.state(now, key, Setting::Value(value.clone()));
-                statements.guarded.insert(key);
-            } else if !statements.guarded.contains(&key) {
-                statements.state(now, key, Setting::Default);
+                statements.guarded.insert(key, Some(value.clone()));
+            }
+            // A plan calls the removal of a key safe if the default deletes no more than Git's last value did.
+            match statements.guarded.get(&key).cloned() {
+                Some(Some(value)) => statements.state(now, key, Setting::Value(value)),
+                Some(None) => {}
+                None => statements.state(now, key, Setting::Default),
             }
         }
 
@@ -189,6 +193,23 @@ impl Ledger {
         let site = log.topic.site;
         for (key, value) in &view.default_configs {
             self.state_default(now, site, *key, value.clone());
+        }
+    }
+
+    /// A link copies its source's configs until the switch, so the copy may have got a value since it was last seen.
+    pub(super) fn copy_stated_values(
+        &mut self,
+        now: Millis,
+        source: &TopicAt,
+        copy: &TopicAt,
+        since: Millis,
+    ) {
+        for key in Key::ALL {
+            let stated = self.statements_of(source).in_force(key, since);
+            let values = Vec::from_iter(stated.filter(|setting| **setting != Setting::Default).cloned());
+            for value in values {
+                self.statements_of(copy).state(now, key, value);
+            }
         }
     }
 

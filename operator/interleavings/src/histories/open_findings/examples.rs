@@ -189,3 +189,46 @@ pub fn revoked_user_restored() -> History {
     ];
     history(setup(json!({})), steps)
 }
+
+pub fn restored_user_outlives_its_deletion() -> History {
+    let user = Resource::User("alice");
+    let steps = [
+        (Action::Add(user.clone(), json!({})), 20),
+        (Action::Outage(Site::Main), 20),
+        (Action::LoseStatus(user.clone()), 8),
+        (Action::Prune(user), 20),
+    ];
+    history(setup(json!({})), steps)
+}
+
+pub fn deleted_topic_returns_as_the_drill_had_it() -> History {
+    let drill = Action::Drill { point: Pick::Pin("good"), is_exact: true, takes_over: true };
+    let steps = [(Action::Pin("good"), 20), (Action::Prune(topic_in(Site::Main)), 20), (drill, 8)];
+    history(setup(retaining(UNLIMITED)), steps)
+}
+
+pub fn plan_calls_late_adoption_safe() -> History {
+    let steps = [
+        (Action::Pin("good"), 1),
+        (Action::RollBack { topic: TOPIC, point: Pick::Latest }, 8),
+        (Action::LoseCluster(Site::Main), 1),
+        (Action::Recover { point: Pick::Pin("good"), cleans_up: true }, 1),
+    ];
+    history(setup(retaining(UNLIMITED)), steps)
+}
+
+pub fn failover_of_emptied_copy_keeps_offsets() -> History {
+    let link = Action::Link { retention: None };
+    let steps = [
+        (TAKEOVER, 1),
+        (link.clone(), 140),
+        (Action::FailOver, 100),
+        (link, 20),
+        (Action::FollowStatus, 20),
+        (Action::FailOver, 20),
+    ];
+    history(
+        with_standby(patched(retaining(SHORT_RETENTION), &json!({"config": manifests::tiering()}))),
+        steps,
+    )
+}

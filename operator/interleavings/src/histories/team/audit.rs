@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use client::{Client, Recovery};
+use client::{Client, ClientError, Recovery};
 use sim::SimEnv;
 
 use super::{Team, is_true};
@@ -53,7 +53,8 @@ impl Team {
 
         let is_ready = self.cluster_has(site, "Ready");
         // Without its bucket, a cluster cannot serve tiered records. Its status says so, and names the way back.
-        let must_serve = site == Site::Standby || (site == Site::Main && !self.is_bucket_taken);
+        let lacks_bucket = self.is_bucket_taken || self.forfeited_records().is_some();
+        let must_serve = site == Site::Standby || (site == Site::Main && !lacks_bucket);
         let failure = audited.as_ref().err().filter(|_| is_ready && must_serve);
         let contradiction = failure.map(|error| format!("cluster {site} has been Ready, but: {error}"));
         self.ledger().doubt(self.now(), Symptom::ReadyTopicUnusable, site.name(), contradiction);
@@ -121,9 +122,23 @@ impl Team {
         if self.is_bucket_taken || backup.problem.is_some() || !is_true(&cluster, "BackupReady") {
             return;
         }
-        if let Some(erasure) = backup.erasure.as_ref().filter(|it| !it.is_running && it.remainders.is_empty())
-        {
-            self.ledger().end_erasure(now, erasure.time.0);
+        if let Some(erasure) = backup.erasure.as_ref().filter(|it| !it.remainders.is_empty()) {
+            tracing::info!(erasure.is_running, ?erasure.remainders, "the last erasure has left something");
+        }
+        if let Some(erasure) = backup.erasure.as_ref().filter(|it| !it.is_running) {
+            self.delete_unknown_folders(&erasure.remainders);
+            // A clock that is ahead dates its points after the erasure's time, and the status says that they remain.
+            let is_kept = |it: &String| it.contains("remaining recovery points have");
+            let is_misdated = |it: &String| it.contains("a wrong clock has dated its deletion");
+            if (self.has_erased_with_wrong_clock && erasure.remainders.iter().any(is_kept))
+                || (self.wrong_clock_end > 0 && erasure.remainders.iter().any(is_misdated))
+            {
+                self.ledger().cancel_erasure();
+            }
+            // No broker can know of a small object that only a listing could show, if the store leaves it out.
+            if erasure.remainders.is_empty() && erasure.time.0 > self.short_listings_end {
+                self.ledger().end_erasure(now, erasure.time.0);
+            }
         }
 
         // An old time is that of an earlier owner's point, and a future one that of a wrong clock.
@@ -163,7 +178,12 @@ impl Team {
         let topics = BTreeSet::from_iter(self.topics_in(Site::Main).into_iter().map(|topic| topic.name));
         let mut logins = Vec::new();
         for (user, password) in self.passwords.iter().rev().take(PASSWORD_COUNT_MAX) {
-            let readable = reader::try_login(&self.harness, user, password, &topics).await.ok()?;
+            let login = reader::try_login(&self.harness, user, password, &topics).await;
+            let note_failure = |error: &ClientError| {
+                tracing::info!(user, %error, "a login has failed, so no access is judged");
+                self.count("failed logins");
+            };
+            let readable = login.inspect_err(note_failure).ok()?;
             logins.push(Login { user: user.clone(), password: password.clone(), readable });
         }
 

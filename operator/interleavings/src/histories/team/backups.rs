@@ -9,7 +9,7 @@ use crate::histories::finding::Symptom;
 use crate::histories::ledger::{Choice, GROUP, Key, Millis, PointView, SECOND};
 use crate::histories::manifests::{self, Resource, patched};
 use crate::histories::reader;
-use crate::histories::scale::ERASURE_TIME;
+use crate::histories::scale::{DELETE_DELAY, ERASURE_TIME};
 use crate::histories::site::{Site, TopicAt};
 use crate::histories::step::Pick;
 
@@ -238,7 +238,12 @@ impl Team {
     fn judge_refusal(&self, request: &TopicRestore, reason: &str, message: &str) {
         self.say(format!("# It is refused with {reason}: {message}"));
         // The ledger does not know when the group first committed.
-        if !EXPECTED_REFUSALS.contains(&reason) && !message.contains("has no offsets of group") {
+        let lacks_group = message.contains("has no offsets of group");
+        // Every time is in the future of a clock that is hours behind.
+        let has_wrong_clock = self.now() < self.wrong_clock_end && message.contains("is in the future");
+        // No topic can be created while the only broker restarts.
+        let is_restarting = message.contains("all brokers are fenced, shutting down");
+        if !EXPECTED_REFUSALS.contains(&reason) && !lacks_group && !has_wrong_clock && !is_restarting {
             let message =
                 format!("the restore of topic {} is refused with {reason}: {message}", request.source);
             self.ledger().report(Symptom::RestoreFails, message);
@@ -285,7 +290,11 @@ impl Team {
         let deleted = self.note_response(client.delete_recovery_points(&before).await)?;
         self.ledger().confirm_deletion(self.now(), &deleted);
 
-        self.ledger().erase(topic, requested_at, self.now() + ERASURE_TIME);
+        self.has_erased_with_wrong_clock = requested_at < self.wrong_clock_end;
+        // If the cluster's own clock has followed a wrong one, it needs two deletion delays to come back.
+        let clock_is_right_at =
+            if self.wrong_clock_end > 0 { self.wrong_clock_end + 2 * DELETE_DELAY } else { 0 };
+        self.ledger().erase(topic, requested_at, self.now().max(clock_is_right_at) + ERASURE_TIME);
         Some(())
     }
 }

@@ -115,7 +115,9 @@ impl Team {
             return None;
         }
         let plan = self.git.plan(&next);
-        if plan.changes.iter().any(|change| change.class == Class::Refused) {
+        if plan.changes.iter().any(|change| change.class == Class::Refused)
+            || self.undoes_rename_too_soon(&next)
+        {
             return None;
         }
 
@@ -128,6 +130,17 @@ impl Team {
 
         self.sync().await;
         Some(())
+    }
+
+    /// The manual warns against giving a topic back to a resource that is still being deleted. Kubernetes cannot create
+    /// that again yet, so the operator would see only two deletions.
+    fn undoes_rename_too_soon(&self, next: &Repository) -> bool {
+        next.manifests.iter().filter(|(id, _)| id.0 == TOPIC && !self.git.manifests.contains_key(*id)).any(
+            |((kind, name), manifest)| {
+                let is_renamed = self.git.find(&Resource::Topic(manifests::topic_of(manifest))).is_some();
+                is_renamed && self.harness.get(*kind, name).is_some_and(|live| is_terminating(&live))
+            },
+        )
     }
 
     fn print_commit(&self, next: &Repository, plan: &Plan) {

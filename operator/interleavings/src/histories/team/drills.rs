@@ -1,16 +1,20 @@
 //! Drills: a second cluster from the main cluster's bucket, which may take the bucket over by mistake.
 
+use std::str::FromStr;
+
+use model::{Offset, PartitionIndex, TopicPartition};
 use serde_json::json;
 
 use super::Team;
 use super::backups::RETENTION_CHECK_TIME;
 use crate::call::{CLUSTER, Verb};
 use crate::histories::finding::{Circumstance, Symptom};
-use crate::histories::ledger::{Choice, Millis, SECOND};
-use crate::histories::manifests::{self, Resource};
-use crate::histories::site::Site;
+use crate::histories::ledger::{Choice, Millis, SECOND, STATUS_LAG_MAX};
+use crate::histories::manifests::{self, BUCKET_URL, Resource};
+use crate::histories::scale::DELETE_DELAY;
+use crate::histories::site::{PROTECTED_TOPIC, Site, TopicAt};
 use crate::histories::step::Pick;
-use crate::object::{condition, readiness};
+use crate::object::{condition, readiness, text};
 
 pub(super) const CLUSTER_RESTORE_TIME_MAX: Millis = 150 * SECOND;
 
@@ -102,6 +106,8 @@ impl Team {
             return None;
         }
         self.delete_with_volumes(Site::Drill).await;
+        self.has_forfeited_records |=
+            self.is_bucket_taken && self.now() >= self.bucket_taken_at + DELETE_DELAY;
 
         // A takeover that was refused or never finished has left the bucket to its owner.
         self.sleep(15 * SECOND).await;
@@ -110,6 +116,54 @@ impl Team {
             self.backup_began = self.now();
         }
         Some(())
+    }
+
+    /// The partition that the main cluster reports as unreadable after a drill has kept its bucket for too long, and the
+    /// offset before which its status advises deleting the records.
+    pub(super) fn forfeited_records(&self) -> Option<(TopicPartition, Offset)> {
+        let main = self.live(&Resource::Cluster(Site::Main)).filter(|_| self.has_forfeited_records)?;
+        let storage = condition(&main, "RemoteStorageReady");
+
+        let (gap, advice) = text(&storage["message"]).split_once(" are neither on this broker")?;
+        let (topic, index) = gap.rsplit_once(" of ")?.1.rsplit_once('-')?;
+        let offset = number_after(advice, "deleting the records before offset ")?;
+        Some((TopicPartition::new(topic, PartitionIndex(index.parse().ok()?)), Offset(offset)))
+    }
+
+    /// Deletes what a drill has made unreadable, one partition after the other, as the status names them.
+    pub(super) async fn give_up_forfeited_records(&mut self) -> Option<()> {
+        let mut named = Some(self.forfeited_records()?);
+        while let Some((partition, offset)) = named.clone() {
+            if partition.topic == PROTECTED_TOPIC && self.remove_policy(Site::Main).await.is_some() {
+                self.wait_until(30 * SECOND, |team| team.cluster_has(Site::Main, "Ready")).await;
+            }
+            let topic = TopicAt::new(Site::Main, &partition.topic);
+            self.say(format!("# Delete the records of {partition} before offset {offset}."));
+            self.delete_records_before(&topic, [(partition, offset)].into()).await?;
+
+            self.wait_until(STATUS_LAG_MAX, |team| team.forfeited_records() != named).await.then_some(())?;
+            named = self.forfeited_records();
+        }
+        Some(())
+    }
+
+    /// A drill that has a topic removes the mark of its deletion. The main cluster then no longer knows that it has deleted
+    /// the topic, so its erasure asks for this.
+    pub(super) fn delete_unknown_folders(&self, remainders: &[String]) {
+        let unknown = remainders.iter().filter(|it| it.ends_with("delete its folder in topics/ yourself"));
+        let store = self.harness.store(BUCKET_URL);
+
+        for remainder in unknown.filter(|_| self.bucket_taken_at > 0) {
+            let is_named = |key: &String| {
+                let id = key.strip_prefix("topics/").and_then(|rest| rest.split('/').next());
+                id.is_some_and(|id| remainder.contains(id))
+            };
+            let deleted_count =
+                store.with_objects(|objects| objects.extract_if(.., |key, _| is_named(key)).count());
+            if deleted_count > 0 {
+                self.say(format!("# Do what `ottla backups status` says: {remainder}"));
+            }
+        }
     }
 
     pub(super) fn has_drill(&self) -> bool {
@@ -124,6 +178,7 @@ impl Team {
 
     fn note_takeover(&mut self) {
         self.is_bucket_taken = true;
+        self.bucket_taken_at = self.now();
         self.has_current_backup = false;
         self.ledger().note(Circumstance::NewOwner);
         self.ledger().cancel_erasure();
@@ -133,6 +188,10 @@ impl Team {
 
 /// The `takeoverGeneration` that a status message advises.
 pub(super) fn advised_generation(message: &str) -> Option<u32> {
-    let (_, rest) = message.split_once("takeoverGeneration (ottla.remote.takeover.generation) to ")?;
+    number_after(message, "takeoverGeneration (ottla.remote.takeover.generation) to ")
+}
+
+fn number_after<T: FromStr>(message: &str, words: &str) -> Option<T> {
+    let (_, rest) = message.split_once(words)?;
     rest.split(|it: char| !it.is_ascii_digit()).next()?.parse().ok()
 }

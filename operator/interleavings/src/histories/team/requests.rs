@@ -4,9 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use client::{ClientError, ConfigResource, IsolationLevel, OffsetSpec};
-use model::{PartitionIndex, TopicPartition};
+use client::{Client, ClientError, ConfigResource, IsolationLevel, OffsetSpec};
+use model::{Offset, PartitionIndex, TopicPartition};
 use security::acl::{Acl, Operation, PatternType, Permission, ResourceType};
+use sim::SimEnv;
 
 use super::Team;
 use crate::histories::ledger::{Key, Setting, Waiver};
@@ -51,13 +52,34 @@ impl Team {
         for (partition, listed) in
             client.list_offsets(&latest.collect(), IsolationLevel::ReadUncommitted).await
         {
-            let end = listed.ok()?.offset?;
-            let waiver = Waiver::RecordsBefore { partition: partition.partition.0 as usize, offset: end.0 };
-            self.ledger().waive(self.now(), topic, waiver);
-            before.insert(partition, Some(end));
+            before.insert(partition, listed.ok()?.offset?);
         }
 
         self.say_ottla(topic.site, &format!("topics delete-records {} --all --execute", topic.name));
+        self.send_deletion(&client, topic, before).await
+    }
+
+    pub(super) async fn delete_records_before(
+        &self,
+        topic: &TopicAt,
+        before: BTreeMap<TopicPartition, Offset>,
+    ) -> Option<()> {
+        self.send_deletion(&self.client(topic.site)?, topic, before).await
+    }
+
+    async fn send_deletion(
+        &self,
+        client: &Client<SimEnv>,
+        topic: &TopicAt,
+        before: BTreeMap<TopicPartition, Offset>,
+    ) -> Option<()> {
+        for (partition, offset) in &before {
+            let waiver =
+                Waiver::RecordsBefore { partition: partition.partition.0 as usize, offset: offset.0 };
+            self.ledger().waive(self.now(), topic, waiver);
+        }
+
+        let before = before.into_iter().map(|(partition, offset)| (partition, Some(offset))).collect();
         let outcomes = client.delete_records(&before).await;
         self.note_response(outcomes.into_iter().try_for_each(|(_, outcome)| outcome.map(drop)))
     }

@@ -10,9 +10,9 @@ use super::drills::advised_generation;
 use super::{Team, is_true};
 use crate::call::{CLUSTER, LINK, TOPIC, USER, Verb};
 use crate::histories::finding::{Circumstance, Symptom};
-use crate::histories::ledger::{Choice, Key, Millis, SECOND, STATUS_LAG_MAX};
+use crate::histories::ledger::{Choice, GROUP, Key, Millis, SECOND, STATUS_LAG_MAX};
 use crate::histories::manifests::{self, Resource, patched};
-use crate::histories::repository::id_of;
+use crate::histories::repository::{Id, id_of};
 use crate::histories::scale::ERASURE_TIME;
 use crate::histories::site::{PROTECTED_TOPIC, Site, TOPICS, TopicAt};
 use crate::histories::step::Pick;
@@ -25,6 +25,7 @@ const AUDIT_INTERVAL: Millis = 20 * SECOND;
 /// How many remedies a history may need. Each of several resources may ask for its own.
 const REMEDY_COUNT_MAX: usize = 8;
 pub(super) const APPROVAL: &str = "ottla.dev/approve-recopy";
+const TIERED_AND_COMPACTED: &str = "remote.storage.enable cannot be true for a compacted topic";
 
 /// What a status asks for.
 enum Remedy {
@@ -32,6 +33,14 @@ enum Remedy {
     Commit(Vec<Value>),
     /// The main cluster takes its bucket over, with this generation.
     TakeOver(u32),
+    /// The main cluster deletes the tiered records that a drill has removed from the bucket.
+    GiveUpRecords,
+    /// This copy stops being tiered, because its source is compacted.
+    Untier(TopicAt),
+    /// The group reads this topic on a link's source, because the copy lacks its first records.
+    CatchUp(TopicAt),
+    /// The link fails over, which keeps its copies.
+    FailOver,
     /// The main cluster's rebuild uses the newest point.
     RestoreLatest,
     /// A link may copy topics again.
@@ -40,6 +49,8 @@ enum Remedy {
     DeleteCopy(TopicAt),
     /// A cluster allows deletions again.
     RemovePolicy(Site),
+    /// A protected topic stays tiered. If the plan refuses that, as for a compacted one, its cluster allows deletions.
+    KeepTiering(Site),
 }
 
 impl Team {
@@ -180,9 +191,27 @@ impl Team {
             {
                 Some(Remedy::RestoreLatest)
             }
-            CLUSTER => advised_generation(&messages).map(Remedy::TakeOver),
+            CLUSTER => match advised_generation(&messages) {
+                Some(generation) => Some(Remedy::TakeOver(generation)),
+                None => self.forfeited_records().map(|_| Remedy::GiveUpRecords),
+            },
             LINK if messages.contains("change the policy") => {
                 Some(Remedy::RemovePolicy(manifests::site_of(&resource["spec"]["target"])))
+            }
+            LINK if messages.contains(TIERED_AND_COMPACTED) => {
+                let is_named = |problem: &&Value| text(&problem["message"]).contains(TIERED_AND_COMPACTED);
+                let problem = list(&resource["status"]["problems"]).iter().find(is_named)?;
+                let target = manifests::site_of(&resource["spec"]["target"]);
+                Some(Remedy::Untier(TopicAt::new(target, text(&problem["topic"]))))
+            }
+            // A copy's own retention can pass a lagging group at any time, even right after a safe status.
+            LINK if reason == "CopyStartsLater" && resource["status"]["recopy"].is_null() => {
+                let mut problems =
+                    ["problems", "warnings"].iter().flat_map(|it| list(&resource["status"][it]));
+                let is_named =
+                    |problem: &&Value| text(&problem["message"]).contains("let those groups read them");
+                let source = manifests::site_of(&resource["spec"]["source"]);
+                Some(Remedy::CatchUp(TopicAt::new(source, text(&problems.find(is_named)?["topic"]))))
             }
             LINK if resource["status"]["recopy"].is_null() => {
                 let offers_deletion = |problem: &&Value| {
@@ -190,7 +219,11 @@ impl Team {
                         .iter()
                         .any(|it| text(&problem["message"]).contains(it))
                 };
-                let problem = list(&resource["status"]["problems"]).iter().find(offers_deletion)?;
+                let Some(problem) = list(&resource["status"]["problems"]).iter().find(offers_deletion) else {
+                    let is_named = reason == "SourceChanged" && messages.contains("fail the topic over");
+                    // While a new copy is possible, the message mentions that, and the status must offer it.
+                    return (is_named && !messages.contains("approve")).then_some(Remedy::FailOver);
+                };
                 let target = manifests::site_of(&resource["spec"]["target"]);
                 Some(Remedy::DeleteCopy(TopicAt::new(target, text(&problem["topic"]))))
             }
@@ -203,11 +236,23 @@ impl Team {
             }
             // A policy protects the records that are only in the bucket.
             TOPIC if messages.contains("keep remote.storage.enable at true") => {
-                Some(Remedy::Commit(vec![json!({"config": {Key::Tiering.name(): true}})]))
+                Some(Remedy::KeepTiering(manifests::topic_of(resource).site))
             }
             // The partitions are withdrawn from the former source's manifest.
             TOPIC if messages.contains("add partitions on the cluster that accepts its writes") => {
                 Some(Remedy::Commit(vec![json!({"partitions": null})]))
+            }
+            TOPIC if messages.contains("or more, or remove the field") => {
+                Some(Remedy::Commit(vec![json!({"partitions": null})]))
+            }
+            // A restore has made the topic tiered, or a link has made it compacted and keeps it so.
+            TOPIC if messages.contains(TIERED_AND_COMPACTED) => {
+                let alternatives = [json!({Key::CleanupPolicy.name(): "delete"}), manifests::untiering()];
+                Some(Remedy::Commit(alternatives.map(|config| json!({"config": config})).into()))
+            }
+            // A revert has brought back the restore of a point that is gone. The topic starts empty instead.
+            TOPIC if reason == "RecoveryPointNotFound" && !self.is_restorable(resource) => {
+                Some(Remedy::Commit(vec![json!({"restore": null})]))
             }
             // The team confirms the state that its manifest names, so the ledger's record of that request still applies.
             TOPIC if reason == "RecoveryPointSuperseded" => {
@@ -222,17 +267,35 @@ impl Team {
         }
     }
 
+    /// Whether the ledger promises the topic that a `KafkaTopic` asks to restore.
+    fn is_restorable(&self, resource: &Value) -> bool {
+        let restore = &resource["spec"]["restore"];
+        let choice =
+            match (restore["point"].as_str(), restore["until"].as_str().and_then(manifests::parse_time)) {
+                (Some(point), _) => Choice::Exact(point.to_owned()),
+                (None, Some(time)) => Choice::Until(time),
+                (None, None) => Choice::Latest,
+            };
+        let promised = self.ledger().promised_topic(self.now(), &choice, &manifests::topic_of(resource).name);
+        promised.is_some_and(|id| restore["topicId"] == id)
+    }
+
     async fn apply_remedy(&mut self, resource: &Value, remedy: Remedy) -> Option<()> {
         let id = id_of(resource);
         match remedy {
             Remedy::Commit(alternatives) => {
                 for spec in alternatives {
-                    let manifest = patched(self.git.manifests.get(&id)?.clone(), &json!({"spec": spec}));
-                    if self.commit(self.git.with(manifest)).await.is_some() {
+                    if self.commit_spec(&id, spec).await.is_some() {
                         return Some(());
                     }
                 }
                 None
+            }
+            Remedy::KeepTiering(site) => {
+                match self.commit_spec(&id, json!({"config": {Key::Tiering.name(): true}})).await {
+                    Some(()) => Some(()),
+                    None => self.remove_policy(site).await,
+                }
             }
             Remedy::TakeOver(generation) => {
                 let patch = json!({"spec": {"remoteStorage": {"takeoverGeneration": generation}}});
@@ -253,6 +316,22 @@ impl Team {
                 self.delete_topic(&topic).await
             }
             Remedy::RemovePolicy(site) => self.remove_policy(site).await,
+            Remedy::GiveUpRecords => self.give_up_forfeited_records().await,
+            Remedy::Untier(topic) => {
+                let patch = json!({"spec": {"config": manifests::untiering()}});
+                if let Some(next) = self.git.patched(&Resource::Topic(topic.clone()), &patch) {
+                    self.commit(next).await;
+                }
+                // The operator leaves a copy's existing configs to its link.
+                let configs = manifests::untiering();
+                let configs = fields(&configs).map(|(key, value)| (key.to_owned(), Some(value.to_string())));
+                self.alter_configs(&topic, &Vec::from_iter(configs)).await
+            }
+            Remedy::CatchUp(topic) => {
+                self.say(format!("# The group {GROUP} reads all of {topic}."));
+                self.applications.catch_up(&self.client(topic.site)?, &topic).await
+            }
+            Remedy::FailOver => self.fail_over().await,
             Remedy::RestoreLatest => {
                 self.set_restore(json!({"ifBackupExists": true})).await?;
                 self.ledger().request_cluster_restore(self.now(), Site::Main, Choice::Latest);
@@ -287,7 +366,13 @@ impl Team {
         }
     }
 
-    async fn remove_policy(&mut self, site: Site) -> Option<()> {
+    /// Commits a merge patch of a resource's `spec`, unless the plan refuses it.
+    async fn commit_spec(&mut self, id: &Id, spec: Value) -> Option<()> {
+        let manifest = patched(self.git.manifests.get(id)?.clone(), &json!({"spec": spec}));
+        self.commit(self.git.with(manifest)).await
+    }
+
+    pub(super) async fn remove_policy(&mut self, site: Site) -> Option<()> {
         const KEY: &str = "ottla.topic.policies";
         let command = format!("configs delete broker default {KEY}");
         if self.live(&Resource::Cluster(site)).is_some_and(|cluster| messages(&cluster).contains(&command)) {

@@ -21,6 +21,7 @@ impl Team {
         let host = self.harness.pod_host(Site::Main.name(), &Site::Main.first_pod());
         let corrected = host.clone();
         self.begin_fault(duration, move |_| corrected.jump_clock(-ahead))?;
+        self.wrong_clock_end = self.faults_end;
 
         let how = if restarts { ", and the broker is killed" } else { "" };
         self.say(format!(
@@ -40,6 +41,7 @@ impl Team {
 
     pub(super) fn shorten_listings(&mut self, omission: Omission, duration: Millis) -> Option<()> {
         self.begin_fault(duration, |harness| harness.store(BUCKET_URL).list_everything())?;
+        self.short_listings_end = self.faults_end;
 
         self.say(format!(
             "# For {} s, the store's listings of {}* leave out {}% of the names.",
