@@ -38,6 +38,9 @@ pub(crate) fn first_partition(topic: &str) -> TopicPartition {
     TopicPartition::new(topic, PartitionIndex(0))
 }
 
+/// The replicas of a link's own topics, if the cluster has that many brokers.
+const USUAL_REPLICA_COUNT: usize = 3;
+
 /// The defaults that a cluster gives a new topic.
 pub(crate) struct Defaults {
     replication_factor: Option<i16>,
@@ -54,7 +57,7 @@ impl Defaults {
         let (replication_factor, configs) = probed.map(|it| (it.replication_factor, it.configs)).unzip();
         Self {
             replication_factor,
-            brokers: client.metadata().brokers.len(),
+            brokers: count_brokers(client, name).await,
             configs: configs.unwrap_or_default(),
         }
     }
@@ -63,6 +66,23 @@ impl Defaults {
     pub(crate) fn replication_factor(&self, desired: usize) -> Option<i16> {
         Some(self.replication_factor?.max(i16::try_from(desired.min(self.brokers)).ok()?).max(1))
     }
+}
+
+/// Metadata lacks a broker that is restarting, but a new topic can have a replica there. With one replica too few for
+/// `min.insync.replicas`, that topic would block every later rolling restart.
+async fn count_brokers<E: Env>(client: &Client<E>, name: &str) -> usize {
+    let running_count = client.metadata().brokers.len();
+    for count in (running_count + 1..=USUAL_REPLICA_COUNT).rev() {
+        let probe = CreateTopic {
+            name: name.to_owned(),
+            replication_factor: Some(count as i16),
+            ..Default::default()
+        };
+        if client.preview_topic(probe).await.is_some() {
+            return count;
+        }
+    }
+    running_count
 }
 
 /// Creates a compacted topic with one partition, unless it exists.
@@ -81,7 +101,7 @@ pub(crate) async fn ensure_topic<E: Env>(client: &Client<E>, name: &str) -> Resu
     let topic = CreateTopic {
         name: name.to_owned(),
         partition_count: Some(1),
-        replication_factor: Defaults::describe(client, name).await.replication_factor(3),
+        replication_factor: Defaults::describe(client, name).await.replication_factor(USUAL_REPLICA_COUNT),
         assignments: Vec::new(),
         configs: configs.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
     };

@@ -36,6 +36,8 @@ pub struct Cluster {
     pub reader: RefCell<Client<SimEnv>>,
     /// `transaction.state.log.replication.factor` of the nodes that start from now on.
     pub transaction_log_replicas: Cell<i16>,
+    /// Their `default.replication.factor`.
+    pub default_replicas: Cell<i16>,
     /// Whether the nodes that start from now on apply ACLs to the tests' clients.
     enforces_acls: Cell<bool>,
 }
@@ -94,6 +96,7 @@ impl Cluster {
             reader: RefCell::new(client.clone()),
             client,
             transaction_log_replicas: Cell::new(size as i16),
+            default_replicas: Cell::new(size as i16),
             enforces_acls: Cell::new(false),
         };
 
@@ -126,6 +129,7 @@ impl Cluster {
     pub fn start_node(&self, index: usize) {
         let host = &self.hosts[index];
         let size = self.hosts.len() as i16;
+        let replicas = self.default_replicas.get();
         let listener = |name: &str, role, port| ListenerConfig {
             name: name.to_owned(),
             role,
@@ -142,7 +146,7 @@ impl Cluster {
                 listener("CONTROLLER", ListenerRole::Controller, 9093),
             ],
             auto_create_topics: false,
-            replication_factor_default: Some(size),
+            replication_factor_default: Some(replicas),
             offsets_topic_partition_count: 2,
             offsets_topic_replication_factor: size,
             ..NodeConfig::new(NodeId(index as i32 + 1), LOG_DIR.into())
@@ -150,7 +154,7 @@ impl Cluster {
         config.transactions.topic_partition_count = 2;
         config.transactions.topic_replication_factor = self.transaction_log_replicas.get();
         config.transactions.topic_isr_min = size.min(2).into();
-        for (key, value) in [("default.replication.factor", size), ("min.insync.replicas", size.min(2))] {
+        for (key, value) in [("default.replication.factor", replicas), ("min.insync.replicas", size.min(2))] {
             config.static_config.insert(key.to_owned(), value.to_string());
         }
 

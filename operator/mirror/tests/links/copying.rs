@@ -209,6 +209,27 @@ fn missing_users_and_acls_are_reported_and_acls_can_be_synced() {
 }
 
 #[test]
+fn topics_that_are_created_while_a_broker_restarts_get_a_replica_on_it() {
+    with_clusters(1, 3, async |a, b| {
+        a.create(TOPIC, 1, &[]).await;
+
+        // As in Apache Kafka.
+        b.default_replicas.set(1);
+        b.hosts.iter().for_each(|host| host.kill());
+        (0..2).for_each(|index| b.start_node(index));
+        b.world.sleep(30 * SECOND).await;
+
+        let link = Link::start(a, b, PRESERVING, json!({}));
+        link.reaches(TOPIC, TopicState::Mirroring).await;
+
+        let topics = &b.client.all_topics().await.unwrap().topics;
+        let own =
+            topics.values().filter(|topic| topic.name == TOPIC || topic.name.starts_with("__ottla-mirror"));
+        assert_eq!(Vec::from_iter(own.map(|topic| topic.partitions[0].replicas.len())), [3, 3]);
+    });
+}
+
+#[test]
 fn a_copy_with_fewer_replicas_is_reported() {
     with_clusters(1, 1, async |_, b| {
         let large = Cluster::start(&b.world, "c", 3).await;
