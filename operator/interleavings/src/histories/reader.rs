@@ -107,10 +107,18 @@ pub async fn start_offset(
     client: &Client<SimEnv>,
     partition: &TopicPartition,
 ) -> Result<Offset, ClientError> {
-    let request = [(partition.clone(), OffsetSpec::Earliest)].into();
-    let listed = client.list_offsets(&request, IsolationLevel::ReadCommitted).await.pop();
+    listed_offset(client, partition, OffsetSpec::Earliest).await
+}
+
+async fn listed_offset(
+    client: &Client<SimEnv>,
+    partition: &TopicPartition,
+    spec: OffsetSpec,
+) -> Result<Offset, ClientError> {
+    let request = [(partition.clone(), spec)].into();
+    let listed = client.list_offsets(&request, IsolationLevel::ReadUncommitted).await.pop();
     let offset = listed.map(|(_, listed)| listed).transpose()?.and_then(|listed| listed.offset);
-    offset.ok_or_else(|| ClientError::NotAvailable(format!("{partition} has no start offset")))
+    offset.ok_or_else(|| ClientError::NotAvailable(format!("{partition} has no offset for {spec:?}")))
 }
 
 async fn read_partition(
@@ -144,7 +152,10 @@ async fn read_partition(
             records.insert(Place { partition: index, offset: record.offset.0, record: id });
         }
         if fetched.next_offset >= fetched.last_stable_offset {
-            let (stable_end, end) = (fetched.last_stable_offset.0, fetched.high_watermark.0);
+            // As in Kafka, a new leader's high watermark can be behind that of its predecessor. Only ListOffsets
+            // waits until it has caught up.
+            let listed_end = listed_offset(client, partition, OffsetSpec::Latest).await?;
+            let (stable_end, end) = (fetched.last_stable_offset.0, fetched.high_watermark.max(listed_end).0);
             return Ok(PartitionView { start: start.0, stable_end, end, committed: None });
         }
 

@@ -10,6 +10,7 @@ mod commits;
 mod disasters;
 mod drills;
 mod links;
+mod remedies;
 mod requests;
 mod settling;
 mod surroundings;

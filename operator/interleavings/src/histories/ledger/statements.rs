@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Ledger, Millis, SECOND, TopicView};
+use super::{Ledger, Millis, Place, SECOND, TopicView};
 use crate::histories::finding::Circumstance;
 use crate::histories::site::{Site, TopicAt};
 
@@ -241,6 +241,15 @@ impl Ledger {
                 .filter(|it| was_tiered || *it != Waiver::Untiering)
                 .collect(),
         }
+    }
+
+    /// Whether an administrator has ever asked to delete the record at this place of the present topic.
+    pub(super) fn was_deletion_requested(&self, topic: &TopicAt, place: Place) -> bool {
+        let mut waivers = self.statements.get(topic).into_iter().flat_map(|it| it.waivers.keys());
+        waivers.any(|waiver| {
+            matches!(*waiver, Waiver::RecordsBefore { partition, offset }
+                if partition == place.partition && place.offset < offset)
+        })
     }
 
     /// When a waiver was last in force.

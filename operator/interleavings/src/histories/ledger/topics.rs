@@ -232,8 +232,13 @@ impl Ledger {
         // A restore can bring back records that had been compacted away when the group passed them.
         let may_be_compacted =
             |place| self.logs[log].has_compacted && self.logs[log].is_superseded(&self.records, place);
-        let is_skipped =
-            |place: &&Place| !self.records.passed.contains(&place.record) && !may_be_compacted(**place);
+        // As in Kafka, a broker that is killed can show records again that were deleted just before.
+        let was_deleted = |place| self.was_deletion_requested(&self.logs[log].topic, place);
+        let is_skipped = |place: &&Place| {
+            !self.records.passed.contains(&place.record)
+                && !may_be_compacted(**place)
+                && !was_deleted(**place)
+        };
         let skipped = Vec::from_iter(behind.iter().filter(is_skipped).copied());
         self.count("records behind the group", behind.len());
 

@@ -4,7 +4,7 @@ use admin::link::Promotion;
 use api::mirror_worker::TopicState;
 use serde_json::json;
 
-use super::settling::APPROVAL;
+use super::remedies::APPROVAL;
 use super::{Team, is_true};
 use crate::api_server::NAMESPACE;
 use crate::histories::finding::Symptom;
