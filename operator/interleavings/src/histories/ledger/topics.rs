@@ -115,6 +115,12 @@ impl Ledger {
         self.logs[id].has_compacted |= self.allowance(&self.logs[id].topic, self.logs[id].viewed_at).compacts;
         self.check_no_record_is_invented(cluster.ended, id, view);
         for place in &view.records {
+            // A deleted record that a kill has brought back is not owed again.
+            let is_owed = self.logs[id].entries.get(place).is_some_and(|entry| !entry.is_gone);
+            if !is_owed && self.was_deletion_requested(&self.logs[id].topic, *place) {
+                continue;
+            }
+
             let entry = self.logs[id].entries.entry(*place).or_insert(Entry::owed_since(cluster.ended));
             entry.seen_at = cluster.began;
             entry.is_gone = false;
