@@ -32,6 +32,7 @@ use crate::link::{Link, Session};
 use crate::mark::{DIVERGED_SUFFIX, Info};
 use crate::problem::{Side, is_unsupported};
 use crate::switch::{change, final_ends};
+pub(crate) use groups::lower_to_zero;
 use plan::Truncation;
 
 /// The result of a step for each topic, by name.
@@ -123,6 +124,8 @@ pub(crate) async fn adopt<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Resul
 
     // A consumer may have committed a higher offset since `truncate` has lowered it.
     groups::lower(link, topics).boxed().await?;
+    // This comes last, because the offsets are beyond the log end until the link has written the copy's start.
+    groups::raise_to_new_starts(link, topics).boxed().await?;
 
     let adoption = |failback: &&Failback| change(&failback.topic, failback.info.adopted().mark(link.id()));
     let changes: Vec<_> = topics.iter().map(adoption).collect();

@@ -15,13 +15,18 @@ use std::time::Duration;
 use api::mirror_worker::TopicState;
 use client::{Client, ClientError, MirrorChange, MirrorMark, MirrorTopic};
 use env::Env;
+use futures::FutureExt;
 use futures::future::join_all;
 use model::{ErrorCode, PartitionIndex, TopicPartition};
 
+use crate::failback;
 use crate::mark::{DIVERGED_SUFFIX, Info, STOPPING_SUFFIX, Stage};
+use crate::problem::some_of;
 
 /// How long a failover waits for a topic's final offsets. Without them, a link in the other direction copies afresh.
 const ENDS_WAIT: Duration = Duration::from_secs(3);
+/// How long a failover waits for the groups of partitions that a failback has emptied.
+const GROUPS_WAIT: Duration = Duration::from_secs(3);
 /// How often, and at what interval, a leader is checked for whether it has seen a change of the
 /// mark.
 const PROPAGATION_ATTEMPTS: u32 = 40;
@@ -177,10 +182,14 @@ async fn try_fail_over<E: Env>(
     }
 
     let mut releases = Vec::new();
+    let mut emptied = Vec::new();
     for (topic, ends) in stopped.iter().zip(join_all(probes).await) {
-        let info = failed_over_info(target.env(), link, topic, ends.and_then(Result::ok));
+        let ends = ends.and_then(Result::ok);
+        emptied.extend(possibly_emptied(topic, ends.as_deref().unwrap_or_default()));
+        let info = failed_over_info(target.env(), link, topic, ends);
         releases.push(change(topic, info.writable_mark()));
     }
+    lower_groups_of(target, link, &emptied).boxed().await;
 
     let mut names = Vec::new();
     for (name, outcome) in target.alter_mirror_topics(&releases).await {
@@ -197,6 +206,34 @@ async fn try_fail_over<E: Env>(
     wait_until_writable(target, &stopping, &names).await;
     done.extend(names);
     errors.into_iter().next().map_or(Ok(()), |(_, error)| Err(error))
+}
+
+/// The partitions that end at offset 0, if a failback can have emptied them.
+fn possibly_emptied(topic: &MirrorTopic, ends: &[i64]) -> Vec<TopicPartition> {
+    // The source of a link back has been a copy itself.
+    let has_copied_a_copy = Info::parse(&topic.mark.info).is_some_and(|info| info.generation > 1);
+    if !has_copied_a_copy {
+        return Vec::new();
+    }
+
+    let with_ends = partitions(&topic.name, ends.len()).into_iter().zip(ends);
+    with_ends.filter(|(_, end)| **end == 0).map(|(partition, _)| partition).collect()
+}
+
+/// Keeps groups from skipping what producers will write to empty partitions. A failover must not depend on the
+/// coordinators, so a failure is only logged.
+async fn lower_groups_of<E: Env>(target: &Client<E>, link: &str, empty: &[TopicPartition]) {
+    let error = match env::timeout(target.env(), GROUPS_WAIT, failback::lower_to_zero(target, empty)).await {
+        Some(Ok(())) => return,
+        Some(Err(error)) => error.to_string(),
+        None => "timed out".to_owned(),
+    };
+    tracing::warn!(
+        link,
+        partitions = some_of(empty),
+        error,
+        "failed to lower the offsets of groups in empty partitions; reset those above 0, or they skip records"
+    );
 }
 
 /// The info of a topic that is failed over with these log ends, if they are known.

@@ -28,17 +28,7 @@ pub struct Cause {
 }
 
 /// The first entry that matches is a finding's cause.
-pub const OPEN: &[Cause] = &[Cause {
-    name: "failover-of-emptied-copy-keeps-offsets",
-    fault: "A link back that empties a partition lowers its groups only to the source's start. A failover before the \
-            first record is copied leaves them beyond the partition's end. That takes a moment, unless the partition is \
-            offline because another cluster has its bucket.",
-    symptoms: &[Symptom::GroupSkips],
-    circumstances: &[Circumstance::Switched, Circumstance::TakenBack],
-    mentions: "in main: the offset of group",
-    ends_history: true,
-    example: examples::failover_of_emptied_copy_keeps_offsets,
-}];
+pub const OPEN: &[Cause] = &[];
 
 /// The name and the example of a cause that is fixed.
 pub type Fixed = (&'static str, fn() -> History);
@@ -66,6 +56,7 @@ pub const FIXED: &[Fixed] = &[
     ("restored-user-outlives-its-deletion", examples::restored_user_outlives_its_deletion),
     ("deleted-topic-returns-as-the-drill-had-it", examples::deleted_topic_returns_as_the_drill_had_it),
     ("plan-calls-late-adoption-safe", examples::plan_calls_late_adoption_safe),
+    ("failover-of-emptied-copy-keeps-offsets", examples::failover_of_emptied_copy_keeps_offsets),
 ];
 
 /// The open cause of a finding, if it has one.

@@ -13,7 +13,7 @@ use api::kafka_mirror_link::RemovedRange;
 use api::mirror_worker::Problem;
 use client::{Client, ClientError, ConfigResource, OffsetSpec};
 use env::Env;
-use model::{Offset, TopicPartition};
+use model::{Offset, PartitionIndex, TopicPartition};
 use serde::{Deserialize, Serialize};
 
 use super::boundary;
@@ -45,6 +45,10 @@ pub(super) struct Truncation {
 }
 
 impl Truncation {
+    pub(super) fn partition(&self) -> TopicPartition {
+        TopicPartition::new(&self.range.topic, PartitionIndex(self.range.partition))
+    }
+
     /// The log end after the truncation; 0 if the partition is copied afresh.
     pub(super) fn new_end(&self) -> Offset {
         Offset(self.new_end)
@@ -255,8 +259,6 @@ impl DivergedLog {
 
 #[cfg(test)]
 mod tests {
-    use model::PartitionIndex;
-
     use super::*;
 
     /// The switch was at offset 80, and the source has since deleted the records before 30.

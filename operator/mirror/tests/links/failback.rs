@@ -120,6 +120,56 @@ fn a_partition_whose_earlier_records_cannot_be_trusted_is_copied_afresh() {
     }
 }
 
+/// An approved link back that empties the compacted topic of `a`, where the group `local` is at offset 13. Its source
+/// starts at offset 5.
+async fn link_back_that_empties(a: &Cluster, b: &Cluster) -> Link {
+    Link::with_ten_records(a, b, PRESERVING, json!({})).await.fail_over(b).await;
+    a.write(TOPIC, 0, 100..104).await;
+    a.set_config(TOPIC, "cleanup.policy", Some("compact")).await;
+    a.commit("local", TOPIC, 0, 13).await;
+    b.write(TOPIC, 0, 10..20).await;
+    b.delete_records(TOPIC, 0, 5).await;
+
+    let mut back = Link::start(b, a, PRESERVING, json!({}));
+    assert_eq!(offered(&back).await, [(0, 0, 13, true)]);
+    back.approve_recopy().await;
+    back
+}
+
+#[test]
+fn the_groups_of_an_emptied_partition_continue_at_the_start_of_its_new_copy() {
+    with_clusters(1, 1, async |a, b| {
+        let back = link_back_that_empties(a, b).await;
+        becomes_identical(&back, a, b, 0).await;
+
+        assert_eq!(a.offsets(TOPIC, 0).await, Some(5..20));
+        assert_eq!(a.committed("local", TOPIC, 0).await, Some(5));
+    });
+}
+
+#[test]
+fn a_failover_of_an_emptied_partition_leaves_no_group_beyond_its_end() {
+    for waits_for_adoption in [false, true] {
+        with_clusters(1, 1, async |a, b| {
+            let back = link_back_that_empties(a, b).await;
+
+            // The next step of the link follows within milliseconds, so this does not pause between its requests.
+            while a.offsets(TOPIC, 0).await != Some(0..0) {}
+            let is_adopted = async || {
+                let topic = a.client.describe_mirror_topics().await.unwrap().remove(0);
+                !topic.mark.link.ends_with("/diverged")
+            };
+            while waits_for_adoption && !is_adopted().await {}
+            back.interrupt(Outage::Killed).await;
+            assert_eq!(is_adopted().await, waits_for_adoption);
+
+            back.fail_over(a).await;
+            assert_eq!(a.offsets(TOPIC, 0).await, Some(0..0));
+            assert_eq!(a.committed("local", TOPIC, 0).await, Some(0), "adopted: {waits_for_adoption}");
+        });
+    }
+}
+
 #[test]
 fn if_the_link_back_fails_over_before_its_approval_the_standby_is_truncated_instead() {
     with_clusters(1, 1, async |a, b| {
