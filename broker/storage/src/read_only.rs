@@ -26,6 +26,11 @@ impl<'a> ReadOnly<'a> {
             None => Self::Copy(mark),
         }
     }
+
+    /// Whether clients may move the log start. Otherwise it must stay equal to that of the other cluster.
+    pub fn allows_delete_records(self) -> bool {
+        matches!(self, Self::Diverged(_))
+    }
 }
 
 impl fmt::Display for ReadOnly<'_> {

@@ -72,9 +72,7 @@ fn begin<E: Env>(
 
         let policy = log.config().cleanup_policy;
         let read_only = log.config().mirror_link.as_deref().map(storage::ReadOnly::from_mark);
-        if policy.compact && !policy.delete
-            || !matches!(read_only, None | Some(storage::ReadOnly::Diverged(_)))
-        {
+        if policy.compact && !policy.delete || read_only.is_some_and(|it| !it.allows_delete_records()) {
             return Err(ErrorCode::PolicyViolation);
         }
         let offset = (requested.offset != HIGH_WATERMARK).then_some(Offset(requested.offset));

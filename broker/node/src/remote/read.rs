@@ -24,6 +24,7 @@ use futures::future::BoxFuture;
 use model::{Offset, TimestampMs};
 use parking_lot::Mutex;
 use restore::{Reader, Timeline};
+use storage::ReadOnly;
 use tokio::sync::{OnceCell, OwnedSemaphorePermit, Semaphore};
 
 use super::context::{Partitions, RemoteContext};
@@ -101,16 +102,32 @@ impl<E: Env, P: RemoteOwner<E>> Reads<E, P> {
     /// delete them from the right bucket later.
     pub(super) fn gap(&self, partition: &P, offsets: Range<Offset>) -> RemoteError {
         let message = format!(
-            "offsets {} to {} of {} are neither on this broker nor in {}; correct the bucket's URL or restore {}, or \
-             accept the loss by deleting the records before offset {}",
+            "offsets {} to {} of {} are neither on this broker nor in {}; correct the bucket's URL or restore {}, or {}",
             offsets.start,
             offsets.end.plus(-1),
             partition.topic_partition(),
             self.context.config.bucket,
             partition.folder(),
-            offsets.end
+            self.last_resort(partition, offsets.end)
         );
         RemoteError::new(RemoteErrorKind::Missing, message)
+    }
+
+    /// What a user can do about missing records before `end` without a copy of their objects.
+    fn last_resort(&self, partition: &P, end: Offset) -> String {
+        // Records that wait at a transaction which the other cluster has aborted are readable again after that.
+        if self.ownership.only_reads() && !self.ownership.is_drill() {
+            return "take the bucket back from the cluster that owns it now, before you give up any record"
+                .to_owned();
+        }
+
+        let image = self.context.metadata.image();
+        let link = image.mirror_mark(&partition.topic_partition().topic).link;
+        if link.is_empty() || ReadOnly::from_mark(link).allows_delete_records() {
+            format!("accept the loss by deleting the records before offset {end}")
+        } else {
+            "accept the loss by deleting the topic, whose records a mirror link keeps read-only".to_owned()
+        }
     }
 }
 

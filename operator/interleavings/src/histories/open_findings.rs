@@ -57,6 +57,7 @@ pub const FIXED: &[Fixed] = &[
     ("deleted-topic-returns-as-the-drill-had-it", examples::deleted_topic_returns_as_the_drill_had_it),
     ("plan-calls-late-adoption-safe", examples::plan_calls_late_adoption_safe),
     ("failover-of-emptied-copy-keeps-offsets", examples::failover_of_emptied_copy_keeps_offsets),
+    ("read-only-topic-cannot-give-up-records", examples::read_only_topic_cannot_give_up_records),
 ];
 
 /// The open cause of a finding, if it has one.

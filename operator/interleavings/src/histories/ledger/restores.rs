@@ -34,6 +34,13 @@ impl Ledger {
         self.topic_restores.insert(topic.clone(), Request { choice, time: now });
     }
 
+    /// The last request for this topic is confirmed. The points that have expired since promise nothing any more.
+    pub fn repeat_topic_restore(&mut self, now: Millis, topic: &TopicAt) {
+        if let Some(request) = self.topic_restores.get_mut(topic) {
+            request.time = now;
+        }
+    }
+
     /// A cluster is created from the backup. Its first view is judged as that restore.
     pub fn request_cluster_restore(&mut self, now: Millis, site: Site, choice: Choice) {
         self.cluster_restores.insert(site, Request { choice, time: now });

@@ -232,3 +232,10 @@ pub fn failover_of_emptied_copy_keeps_offsets() -> History {
         steps,
     )
 }
+
+pub fn read_only_topic_cannot_give_up_records() -> History {
+    let link = Action::Link { retention: Some(UNLIMITED) };
+    let tier = Action::Patch(topic_in(Site::Main), json!({"spec": {"config": manifests::tiering()}}));
+    let takeover = Action::Drill { point: Pick::Ago(55 * SECOND), is_exact: false, takes_over: true };
+    history(with_standby(retaining(SHORT_RETENTION)), [(link, 20), (PROMOTE, 1), (tier, 30), (takeover, 200)])
+}

@@ -53,7 +53,7 @@ impl Team {
 
         let is_ready = self.cluster_has(site, "Ready");
         // Without its bucket, a cluster cannot serve tiered records. Its status says so, and names the way back.
-        let lacks_bucket = self.is_bucket_taken || self.forfeited_records().is_some();
+        let lacks_bucket = self.is_bucket_taken || self.forfeited_partition().is_some();
         let must_serve = site == Site::Standby || (site == Site::Main && !lacks_bucket);
         let failure = audited.as_ref().err().filter(|_| is_ready && must_serve);
         let contradiction = failure.map(|error| format!("cluster {site} has been Ready, but: {error}"));

@@ -121,13 +121,25 @@ impl Team {
     /// The partition that the main cluster reports as unreadable after a drill has kept its bucket for too long, and the
     /// offset before which its status advises deleting the records.
     pub(super) fn forfeited_records(&self) -> Option<(TopicPartition, Offset)> {
+        let (partition, advice) = self.forfeited_partition()?;
+        let offset = number_after(&advice, "deleting the records before offset ")?;
+        Some((partition, Offset(offset)))
+    }
+
+    /// The same for a read-only topic, which the status says to delete as a whole.
+    pub(super) fn forfeited_topic(&self) -> Option<TopicAt> {
+        let (partition, advice) = self.forfeited_partition()?;
+        advice.contains("by deleting the topic").then(|| TopicAt::new(Site::Main, &partition.topic))
+    }
+
+    /// The partition whose missing records the status names, and its advice.
+    pub(super) fn forfeited_partition(&self) -> Option<(TopicPartition, String)> {
         let main = self.live(&Resource::Cluster(Site::Main)).filter(|_| self.has_forfeited_records)?;
         let storage = condition(&main, "RemoteStorageReady");
 
         let (gap, advice) = text(&storage["message"]).split_once(" are neither on this broker")?;
         let (topic, index) = gap.rsplit_once(" of ")?.1.rsplit_once('-')?;
-        let offset = number_after(advice, "deleting the records before offset ")?;
-        Some((TopicPartition::new(topic, PartitionIndex(index.parse().ok()?)), Offset(offset)))
+        Some((TopicPartition::new(topic, PartitionIndex(index.parse().ok()?)), advice.to_owned()))
     }
 
     /// Deletes what a drill has made unreadable, one partition after the other, as the status names them.

@@ -7,7 +7,7 @@ use super::Team;
 use super::drills::advised_generation;
 use crate::call::{CLUSTER, LINK, TOPIC, Verb};
 use crate::histories::finding::Circumstance;
-use crate::histories::ledger::{Choice, GROUP, Key, SECOND};
+use crate::histories::ledger::{Choice, GROUP, Key, SECOND, Waiver};
 use crate::histories::manifests::{self, Resource, patched};
 use crate::histories::repository::{Id, id_of};
 use crate::histories::site::{PROTECTED_TOPIC, Site, TopicAt};
@@ -32,9 +32,11 @@ enum Remedy {
     FailOver,
     /// The main cluster's rebuild uses the newest point.
     RestoreLatest,
+    /// A `KafkaTopic` restores the state that it names, although the topic with this id is newer.
+    ConfirmRestore(String),
     /// A link may copy topics again.
     Approve(String),
-    /// This topic is in the way of a link, or its source is deleted.
+    /// This topic is in the way of a link, its source is deleted, or it is read-only and has lost records to a drill.
     DeleteCopy(TopicAt),
     /// A cluster allows deletions again.
     RemovePolicy(Site),
@@ -86,7 +88,10 @@ impl Team {
             }
             CLUSTER => match advised_generation(&messages) {
                 Some(generation) => Some(Remedy::TakeOver(generation)),
-                None => self.forfeited_records().map(|_| Remedy::GiveUpRecords),
+                None => match self.forfeited_topic() {
+                    Some(topic) => Some(Remedy::DeleteCopy(topic)),
+                    None => self.forfeited_records().map(|_| Remedy::GiveUpRecords),
+                },
             },
             LINK if messages.contains("change the policy") => {
                 Some(Remedy::RemovePolicy(manifests::site_of(&resource["spec"]["target"])))
@@ -147,11 +152,10 @@ impl Team {
             TOPIC if reason == "RecoveryPointNotFound" && !self.is_restorable(resource) => {
                 Some(Remedy::Commit(vec![json!({"restore": null})]))
             }
-            // The team confirms the state that its manifest names, so the ledger's record of that request still applies.
             TOPIC if reason == "RecoveryPointSuperseded" => {
                 let (_, advice) = messages.split_once("set spec.restore.supersedes to \"")?;
                 let (id, _) = advice.split_once('"')?;
-                Some(Remedy::Commit(vec![json!({"restore": {"supersedes": id}})]))
+                Some(Remedy::ConfirmRestore(id.to_owned()))
             }
             _ if messages.contains("adopt") => {
                 Some(Remedy::Commit(vec![json!({"adopt": true, "restore": null})]))
@@ -183,6 +187,10 @@ impl Team {
                     }
                 }
                 None
+            }
+            Remedy::ConfirmRestore(newer_id) => {
+                self.ledger().repeat_topic_restore(self.now(), &manifests::topic_of(resource));
+                self.commit_spec(&id, json!({"restore": {"supersedes": newer_id}})).await
             }
             Remedy::KeepTiering(site) => {
                 match self.commit_spec(&id, json!({"config": {Key::Tiering.name(): true}})).await {
@@ -240,7 +248,9 @@ impl Team {
                 let target = manifests::site_of(&resource["spec"]["target"]);
                 for (name, _) in fields(&recopy["topics"]) {
                     if list(&recopy["ranges"]).iter().all(|range| range["topic"] != *name) {
-                        self.stop_managing(&TopicAt::new(target, name)).await;
+                        let copy = TopicAt::new(target, name);
+                        self.stop_managing(&copy).await;
+                        self.ledger().waive(self.now(), &copy, Waiver::Deletion);
                     }
                 }
 
