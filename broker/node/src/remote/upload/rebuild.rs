@@ -4,10 +4,11 @@
 //! own retention. What this cluster has only in the bucket is then missing from the head. The objects still exist: a
 //! takeover keeps them for the deletion delay and saves the head that it replaces, and recovery points keep theirs.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use env::{Env, PutCondition};
-use remote::{Head, PointTopic, keys};
+use remote::{Head, PointTopic, RecoveryPoint, keys};
 use restore::Reading;
 
 use super::head_writer::HeadWriter;
@@ -15,7 +16,8 @@ use crate::remote::context::with_log;
 use crate::remote::read::LogShape;
 use crate::remote::{RemoteError, RemoteErrorKind, RemoteOwner};
 
-/// The topics in the last recovery point of each earlier owner, the newest first.
+/// The topics in the last and the first recovery point of each earlier owner, the newest first. An owner's first point has
+/// what its predecessor uploaded after its own last one, and what its retention has deleted since.
 type FormerPoints = Vec<Vec<PointTopic>>;
 
 impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
@@ -54,14 +56,20 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         Ok(true)
     }
 
-    /// A head of an earlier owner that has the log's records up to those on the disk, and whose objects exist.
+    /// A head of an earlier owner that has the log's records up to those on the disk, and whose objects exist. If none has
+    /// them from the log's start, it is the one that has the most.
     async fn find_former_head(&self, log: &LogShape) -> Result<Option<Head>, RemoteError> {
+        let mut best = None;
+
         let key = format!("{}{}", self.folder, keys::FORMER_HEAD);
-        let saved = unless_damaged(self.uploads.store.get(&key, Head::decode).await)?;
-        if let Some((head, ..)) = saved
-            && self.is_usable(&head, log).await?
-        {
-            return Ok(Some(head));
+        if let Some((saved, ..)) = unless_damaged(self.uploads.store.get(&key, Head::decode).await)? {
+            best = self.better_of(best, saved, log).await?;
+        }
+
+        let has_start =
+            |best: &Option<Head>| best.as_ref().is_some_and(|it| it.log_start <= log.offsets.start);
+        if has_start(&best) {
+            return Ok(best);
         }
 
         let (topic_id, index) = self.partition.key();
@@ -72,13 +80,26 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             };
 
             let manifest = self.uploads.reads.reader().manifest(&self.folder, partition).await;
-            if let Some(head) = unless_damaged(manifest)?
-                && self.is_usable(&head, log).await?
-            {
-                return Ok(Some(head));
+            if let Some(head) = unless_damaged(manifest)? {
+                best = self.better_of(best, head, log).await?;
+            }
+            if has_start(&best) {
+                break;
             }
         }
-        Ok(None)
+        Ok(best)
+    }
+
+    /// `candidate` if it starts before `best` and is usable.
+    async fn better_of(
+        &self,
+        best: Option<Head>,
+        candidate: Head,
+        log: &LogShape,
+    ) -> Result<Option<Head>, RemoteError> {
+        let starts_earlier = best.as_ref().is_none_or(|best| candidate.log_start < best.log_start);
+        let is_better = starts_earlier && self.is_usable(&candidate, log).await?;
+        Ok(if is_better { Some(candidate) } else { best })
     }
 
     async fn is_usable(&self, head: &Head, log: &LogShape) -> Result<bool, RemoteError> {
@@ -99,20 +120,36 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         }
 
         let reader = self.uploads.reads.reader();
-        let mut points = FormerPoints::new();
-        let mut later_generation = self.writer.generation;
+        let mut earlier = Vec::new();
         for name in reader.point_names().await?.iter().rev() {
             let point = unless_damaged(reader.point(name).await)?;
-            let Some(point) = point.filter(|point| point.generation < later_generation) else { continue };
+            earlier.extend(point.filter(|point| point.generation < self.writer.generation));
+        }
+        earlier.sort_by_key(|point| Reverse(point.generation));
 
-            if let Some(topics) = unless_damaged(reader.topics(&point).await.map(Some))? {
-                later_generation = point.generation;
-                points.push(topics);
-            }
+        let mut points = FormerPoints::new();
+        for of_owner in earlier.chunk_by(|a, b| a.generation == b.generation) {
+            let mut untried = of_owner.iter();
+            points.extend(self.first_readable(&mut untried).await?);
+            points.extend(self.first_readable(&mut untried.rev()).await?);
         }
 
         let size_bytes = points.iter().flatten().map(remote::PointItem::size_bytes).sum();
         Ok(store.cache.insert(&cache_key, points, size_bytes))
+    }
+
+    /// The topics of the next of these points that is not damaged.
+    async fn first_readable(
+        &self,
+        points: &mut (dyn Iterator<Item = &RecoveryPoint> + Send),
+    ) -> Result<Option<Vec<PointTopic>>, RemoteError> {
+        let reader = self.uploads.reads.reader();
+        for point in points {
+            if let Some(topics) = unless_damaged(reader.topics(point).await.map(Some))? {
+                return Ok(Some(topics));
+            }
+        }
+        Ok(None)
     }
 
     /// Before a takeover discards records, saves the head that references them. Its owner may have had those only in the

@@ -101,7 +101,8 @@ fn a_cluster_that_takes_its_bucket_back_has_its_tiered_records() {
 
 #[test]
 fn the_retention_of_another_owner_deletes_nothing_of_a_cluster_that_takes_its_bucket_back() {
-    for configs in [&TIERED[..], &[]] {
+    // After the deletion of only some records, the other cluster's last point still reaches the disk of this one.
+    for (configs, deleted_count) in [(&TIERED[..], 60), (&TIERED, 10), (&[], 60), (&[], 10)] {
         with_backup(async |first| {
             first.configure(configs).await;
             first.write(0..60).await;
@@ -109,7 +110,8 @@ fn the_retention_of_another_owner_deletes_nothing_of_a_cluster_that_takes_its_bu
             first.world.sleep(10 * SECOND).await;
 
             let mistake = first.replaced_by("b", &point).await;
-            mistake.delete_all_records().await;
+            let new_start = [(partition(), Some(Offset(deleted_count)))].into();
+            mistake.client.delete_records(&new_start).await.remove(0).1.unwrap();
             mistake.point().await;
             mistake.destroy().await;
 
@@ -127,6 +129,37 @@ fn the_retention_of_another_owner_deletes_nothing_of_a_cluster_that_takes_its_bu
             assert_eq!(first.restored("c", |_| {}).await.read().await, Vec::from_iter(0..60));
         });
     }
+}
+
+/// The last point of the first cluster ends before its disk begins, and that of the other starts too late.
+#[test]
+fn a_cluster_that_takes_its_bucket_back_finds_its_records_in_the_other_owners_first_point() {
+    with_backup(async |first| {
+        first.configure(&TIERED).await;
+        first.write(0..30).await;
+        first.point().await;
+        first.back_up("false").await;
+        first.world.sleep(SECOND).await;
+        let last_point = first.points().pop().unwrap();
+        first.write(30..60).await;
+        first.until(async || first.offset(OffsetSpec::EarliestLocal).await > Some(30)).await;
+        // Otherwise the restart would find the files of the deleted segments.
+        first.world.sleep(10 * SECOND).await;
+        first.destroy().await;
+        assert_eq!(first.points().last(), Some(&last_point));
+
+        let mistake = first.restored("b", |config| config.takes_over = true).await;
+        mistake.point().await;
+        assert!(first.objects("/former-head").is_empty(), "the takeover has discarded records");
+        let new_start = [(partition(), Some(Offset(10)))].into();
+        mistake.client.delete_records(&new_start).await.remove(0).1.unwrap();
+        mistake.point().await;
+        mistake.destroy().await;
+
+        first.take_back().await;
+        first.world.sleep(UNTIL_SWEPT).await;
+        assert_eq!(first.read().await, Vec::from_iter(0..60));
+    });
 }
 
 #[test]
