@@ -14,7 +14,8 @@ use crate::harness::ottla::up::Up;
 use crate::harness::process;
 use crate::harness::programs::BUILD_LIMIT;
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::toolchains::{cross, require};
+use crate::harness::toolchains::cross::{self, StandardLibrary};
+use crate::harness::toolchains::require;
 
 const ARM: &str = "aarch64-unknown-linux-gnu";
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
@@ -27,15 +28,8 @@ pub fn run(context: &Context) -> Result<Tally> {
         ("qemu-user", "/usr/bin/qemu-aarch64"),
     ])?;
 
-    // conda-forge has no newer standard library for this target.
-    let mut build = cross::cargo(context, "build", ARM, "1.94.0")?;
-    build.args([
-        "--ignore-rust-version",
-        "--profile=demo",
-        "--package=ottla-cli",
-        "--no-default-features",
-        "--features=broker",
-    ]);
+    let mut build = cross::cargo(context, "build", ARM, StandardLibrary::Source)?;
+    build.args(["--profile=demo", "--package=ottla-cli", "--no-default-features", "--features=broker"]);
     build.env("CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER", "aarch64-linux-gnu-gcc");
     process::run("cargo build", &mut build, BUILD_LIMIT)?.success("cargo build")?;
 

@@ -7,21 +7,23 @@ use crate::harness::context::Context;
 use crate::harness::process;
 use crate::harness::programs::BUILD_LIMIT;
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::toolchains::cross;
+use crate::harness::toolchains::cross::{self, StandardLibrary};
 
 const MACOS: &str = "aarch64-apple-darwin";
 /// The packages whose build scripts need a C compiler for the target, or the output of one that does.
 const C_PACKAGES: [&str; 4] = ["aws-lc-sys", "aws-lc-rs", "libmimalloc-sys", "zstd-sys"];
+/// What the build script of aws-lc-sys sets for the library and the bindings that come with it.
+const AWS_LC_CFG: [&str; 2] = ["universal", "aws_lc_has_native_private_seed"];
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let mut check = cross::cargo(context, "check", MACOS, "1.96.0")?;
+    let mut check = cross::cargo(context, "check", MACOS, StandardLibrary::Package)?;
     check.args(["--all-targets", "--keep-going", "--quiet"]);
 
     // The build script of psm cannot be replaced, and a type check does not need what it assembles.
     check.env(format!("CC_{MACOS}"), "true").env(format!("AR_{MACOS}"), "true");
     for library in c_libraries(context)? {
-        // This replaces the build script. `universal` selects the bindings that come with aws-lc-sys.
-        check.arg("--config").arg(format!("target.{MACOS}.{library}.rustc-cfg=['universal']"));
+        // This replaces the build script.
+        check.arg("--config").arg(format!("target.{MACOS}.{library}.rustc-cfg={AWS_LC_CFG:?}"));
     }
 
     let output = process::run("cargo check", &mut check, BUILD_LIMIT)?;
