@@ -90,6 +90,20 @@ fn a_reverted_promotion_that_cannot_finish_lifts_its_fence() {
 }
 
 #[test]
+fn the_fence_of_a_promoted_copy_that_is_lost_is_lifted_and_promotes_no_new_copy() {
+    with_clusters(1, 1, async |a, b| {
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        link.promote().await;
+        b.client.delete_topics(&[TOPIC.to_owned()]).await.remove(0).1.unwrap();
+
+        link.restart(json!({"state": "Mirroring"})).await;
+        link.expect(Some(0..10), async || b.offsets(TOPIC, 0).await).await;
+        link.expect([true, false], async || writable(a, b, TOPIC).await).await;
+        link.reaches(TOPIC, TopicState::Mirroring).await;
+    });
+}
+
+#[test]
 fn a_reverted_promotion_that_cannot_copy_a_group_is_cancelled_and_can_start_again() {
     with_clusters(1, 1, async |a, b| {
         let (mut link, open) = waiting(a, b).await;
