@@ -32,7 +32,6 @@ use crate::link::{Link, Session};
 use crate::mark::{DIVERGED_SUFFIX, Info};
 use crate::problem::{Side, is_unsupported};
 use crate::switch::{change, final_ends};
-pub(crate) use groups::lower_to_zero;
 use plan::Truncation;
 
 /// The result of a step for each topic, by name.

@@ -46,6 +46,7 @@ mod failback;
 mod filters;
 mod findings;
 mod flush;
+mod group_moves;
 mod groups;
 mod hidden_groups;
 mod lag;

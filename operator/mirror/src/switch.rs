@@ -19,7 +19,7 @@ use futures::FutureExt;
 use futures::future::join_all;
 use model::{ErrorCode, PartitionIndex, TopicPartition};
 
-use crate::failback;
+use crate::group_moves;
 use crate::mark::{DIVERGED_SUFFIX, Info, STOPPING_SUFFIX, Stage};
 use crate::problem::some_of;
 
@@ -220,10 +220,11 @@ fn possibly_emptied(topic: &MirrorTopic, ends: &[i64]) -> Vec<TopicPartition> {
     with_ends.filter(|(_, end)| **end == 0).map(|(partition, _)| partition).collect()
 }
 
-/// Keeps groups from skipping what producers will write to empty partitions. A failover must not depend on the
-/// coordinators, so a failure is only logged.
+/// A failback moves the groups of an emptied partition forward just before the link's first write. Without that write,
+/// they would skip what producers write. A failover must not depend on the coordinators, so a failure is only logged.
 async fn lower_groups_of<E: Env>(target: &Client<E>, link: &str, empty: &[TopicPartition]) {
-    let error = match env::timeout(target.env(), GROUPS_WAIT, failback::lower_to_zero(target, empty)).await {
+    let error = match env::timeout(target.env(), GROUPS_WAIT, group_moves::lower_to_zero(target, empty)).await
+    {
         Some(Ok(())) => return,
         Some(Err(error)) => error.to_string(),
         None => "timed out".to_owned(),
