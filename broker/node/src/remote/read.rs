@@ -115,9 +115,10 @@ impl<E: Env, P: RemoteOwner<E>> Reads<E, P> {
 
     /// What a user can do about missing records before `end` without a copy of their objects.
     fn last_resort(&self, partition: &P, end: Offset) -> String {
-        // Records that wait at a transaction which the other cluster has aborted are readable again after that.
+        // Records that wait at a transaction which the other cluster has aborted are readable again after a takeover.
+        // A drill on restored volumes also gets here, and must not take the bucket from production.
         if self.ownership.only_reads() && !self.ownership.is_drill() {
-            return "take the bucket back from the cluster that owns it now, before you give up any record"
+            return "take the bucket back before you give up any record, but only if this cluster should own it"
                 .to_owned();
         }
 
