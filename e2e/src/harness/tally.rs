@@ -14,6 +14,13 @@ pub fn take_failures() -> Vec<String> {
     std::mem::take(&mut FAILURES.lock().expect("no panic while held"))
 }
 
+/// A failure in one short line. Its cause comes first, because a context can be a long description of a cluster.
+fn summary_line(name: &impl Display, error: &anyhow::Error) -> String {
+    let cause_first = Vec::from_iter(error.chain().rev().map(ToString::to_string));
+    let line = format!("{name}: {}", cause_first.join("; in: ")).replace('\n', " ");
+    line.chars().take(FAILURE_LENGTH_MAX).collect()
+}
+
 /// How many checks passed and failed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Tally {
@@ -51,9 +58,7 @@ impl Checks {
             Ok(()) => self.tally.passed += 1,
             Err(error) => {
                 println!("  FAILED {name}: {error:#}");
-                let line = format!("{name}: {error:#}").replace('\n', " ");
-                let line = line.chars().take(FAILURE_LENGTH_MAX).collect();
-                FAILURES.lock().expect("no panic while held").push(line);
+                FAILURES.lock().expect("no panic while held").push(summary_line(&name, &error));
                 self.tally.failed += 1;
                 return false;
             }
@@ -73,5 +78,19 @@ impl Checks {
 
     pub fn tally(&self) -> Tally {
         self.tally
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_context_does_not_push_the_cause_out_of_the_summary() {
+        let error = anyhow::anyhow!("2 pods are down").context("kubectl get pods\n".repeat(100));
+
+        let line = summary_line(&"a roll", &error);
+        assert!(line.starts_with("a roll: 2 pods are down; in: kubectl get pods kubectl"), "{line}");
+        assert_eq!(line.len(), FAILURE_LENGTH_MAX);
     }
 }
