@@ -60,6 +60,9 @@ pub const ALONE: &[&str] = &[
     "kubernetes",
     // The example's own script downloads, and then starts servers.
     "pipeline",
+    // It requires five of six pods to stay ready. While one controller is down, a neighbour that stalls another for a
+    // second causes an election, and a controller without a leader is not ready.
+    "rolling-restart",
 ];
 
 // Name, group, seconds on two cores, description, needs, function. The gate's seconds are with two stages at once, the

@@ -107,9 +107,10 @@ pub fn rolled(lab: &Lab) -> Result<()> {
         change(lab, json!({"config": {"num.partitions": 7}}))?;
         wait::until_slowly("all pods to restart", ROLL_LIMIT, || {
             let now = pods(lab)?;
-            let unavailable = now.values().filter(|pod| !pod.is_ready).count() + PODS - now.len();
-            ensure!(unavailable <= 1, "{unavailable} pods are unavailable at once");
-            let is_over = unavailable == 0 && now.iter().all(|(name, pod)| broken[name].uid != pod.uid);
+            let unavailable =
+                Vec::from_iter(before.keys().filter(|name| !now.get(*name).is_some_and(|pod| pod.is_ready)));
+            ensure!(unavailable.len() <= 1, "the pods {unavailable:?} are unavailable at once");
+            let is_over = unavailable.is_empty() && now.iter().all(|(name, pod)| broken[name].uid != pod.uid);
             Ok(is_over.then_some(()))
         })?;
         println!("         {PODS} pods restarted in {:.1} s", started.elapsed().as_secs_f64());
