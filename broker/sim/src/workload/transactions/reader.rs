@@ -1,6 +1,7 @@
 //! Consumers with `read_committed`: one tails the input and the output, and a final one reads everything.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use client::{Client, FetchedPartition, Fetcher, FetcherConfig, IsolationLevel};
@@ -40,7 +41,7 @@ fn partitions(shared: &Transactions) -> Vec<TopicPartition> {
     shared.input.partitions().chain(shared.output.partitions()).collect()
 }
 
-/// Reads all partitions from their start, and occasionally reads some records again.
+/// Reads all partitions from their start, and until the last fault occasionally reads some records again.
 pub(super) async fn tail_committed(shared: Transactions) {
     let context = &shared.context;
     let mut rng = context.rng();
@@ -50,7 +51,10 @@ pub(super) async fn tail_committed(shared: Transactions) {
     while context.is_running() {
         let mut fetcher = committed_fetcher(&client, &mut rng);
         for (partition, position) in &positions {
-            let start = (position.0 - rng.below(SEEK_BACK_MAX) as i64).max(0);
+            // In tiered records with tiny blocks, the seeks can undo more than the polls between them read.
+            let seek_back = rng.below(SEEK_BACK_MAX) as i64;
+            let must_catch_up = shared.is_healed.load(Ordering::Relaxed);
+            let start = if must_catch_up { position.0 } else { (position.0 - seek_back).max(0) };
             fetcher.assign(partition.clone(), Offset(start));
         }
         while context.is_running() && !rng.one_in(30) {

@@ -51,6 +51,7 @@ async fn read_replicas(
     client: &Client<SimEnv>,
     partition: &TopicPartition,
 ) -> Result<Vec<(NodeId, Contents)>, String> {
+    let env = &shared.context.env;
     let metadata = client.all_topics().await.map_err(|error| error.to_string())?;
     let topic = metadata.topics.get(&*partition.topic).ok_or("is unknown")?;
     let end =
@@ -59,13 +60,24 @@ async fn read_replicas(
     for node in &topic.partition(partition.partition).ok_or("is unknown")?.replicas {
         let mut offset = Offset(0);
         let mut contents = Contents::new();
+        let mut advanced_at = env.now();
         while offset < end {
             let data = fetch(client, *node, (partition, topic.id), offset).await;
             let data = data.ok_or_else(|| format!("cannot be read on node {node}"))?;
             let stable = data.last_stable_offset;
             let (next, records) = committed_records(data);
-            offset =
-                next.ok_or_else(|| format!("ends at {end}, but is stable up to {stable} on node {node}"))?;
+            let Some(next) = next else {
+                // A response is also empty while its records are still being downloaded from the bucket.
+                if env.now() >= advanced_at + OPEN_LIMIT {
+                    return Err(format!(
+                        "ends at {end}, but node {node} returns nothing at {offset}, and is stable up to {stable}"
+                    ));
+                }
+                env.sleep(CHECK_INTERVAL).await;
+                continue;
+            };
+            offset = next;
+            advanced_at = env.now();
 
             for record in records.into_iter().filter(|record| record.offset < end) {
                 if let Some(value) = record.value.as_deref().and_then(Value::decode) {
