@@ -33,15 +33,15 @@ const RECORDED_SEEDS: &[RecordedSeed] = &[
     RecordedSeed { bug: Bug::Planted("no-flush"), seed: 20, failures: &["lost: ", "order: "] },
     RecordedSeed {
         bug: Bug::Planted("lost-records"),
-        seed: 4,
+        seed: 0,
         failures: &["lost: ", "changed: ", "order: "],
     },
     RecordedSeed {
         bug: Bug::Planted("lost-commits"),
-        seed: 2,
+        seed: 6,
         failures: &["committed offset: ", "lost: __consumer_offsets"],
     },
-    RecordedSeed { bug: Bug::Planted("blind-retry"), seed: 1, failures: &["duplicate: "] },
+    RecordedSeed { bug: Bug::Planted("blind-retry"), seed: 3, failures: &["duplicate: "] },
     // The invariant checker detects `lost-commits` before any client does; only clients can detect this loss.
     RecordedSeed {
         bug: Bug::Injected(Mistake::OneRecordOfEachBatchIsLoaded),
