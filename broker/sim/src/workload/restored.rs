@@ -40,6 +40,8 @@ pub(super) struct KeyedWrite {
     pub(super) value: Option<Value>,
     /// Otherwise it may be aborted.
     pub(super) is_certain: bool,
+    /// A log that reaches this offset has the write and the marker of its transaction, if one is known.
+    pub(super) ended_by: Option<Offset>,
 }
 
 /// The writes to a compacted partition by key, in order.
@@ -169,7 +171,11 @@ impl Original {
                 let is_ended = |offset| markers.get(&offset).is_none_or(|marker| *marker < offsets.end);
                 let writes =
                     Vec::from_iter(writes.iter().filter(|it| it.offset < offsets.end && is_ended(it.offset)));
-                let certain = writes.iter().rposition(|it| it.is_certain);
+                // The restore aborts a transaction that is open at its end, and the cleaner may have removed it since.
+                let cannot_be_open = |it: &KeyedWrite| {
+                    markers.contains_key(&it.offset) || it.ended_by.is_some_and(|end| end <= offsets.end)
+                };
+                let certain = writes.iter().rposition(|it| it.is_certain && cannot_be_open(it));
                 let found = newest.get(key).copied().flatten();
                 let allowed = &writes[certain.unwrap_or(0)..];
                 assert!(

@@ -95,6 +95,7 @@ impl Table {
             offset,
             value,
             is_certain: true,
+            ended_by: Some(offset.plus(1)),
         });
         context.history.ended_at(&self.partition, known, offset.plus(1));
         true

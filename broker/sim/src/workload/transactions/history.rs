@@ -147,15 +147,23 @@ impl TransactionHistory {
     pub(super) fn ledger_writes(&self, partition: &TopicPartition) -> KeyedWrites {
         let inner = self.0.lock();
         let mut writes = KeyedWrites::new();
-        for (offset, value) in inner.acknowledged.get(partition).into_iter().flatten() {
-            let Transaction { progress, result } =
-                &inner.transactions[inner.records[value.number as usize].transaction.0];
+        let transaction_of = |value: &Value| inner.records[value.number as usize].transaction.0;
+        let Some(acknowledged) = inner.acknowledged.get(partition) else { return writes };
+        for (offset, value) in acknowledged {
+            let Transaction { progress, result } = &inner.transactions[transaction_of(value)];
+            // The marker comes before the writer's next transaction.
+            let is_next = |later: &Value| {
+                later.writer == value.writer && transaction_of(later) != transaction_of(value)
+            };
+            let ended_by =
+                acknowledged.range(offset..).find(|(_, later)| is_next(later)).map(|(next, _)| *next);
+
             let (key, value) = super::producer::ledger_entry(*value);
             let from_key = writes.entry(key).or_default();
             if matches!(progress, Progress::CommitRequested)
                 && result.as_ref().is_none_or(|(is_committed, _)| *is_committed)
             {
-                from_key.push(KeyedWrite { offset: *offset, value, is_certain: result.is_some() });
+                from_key.push(KeyedWrite { offset: *offset, value, is_certain: result.is_some(), ended_by });
             }
         }
         writes
