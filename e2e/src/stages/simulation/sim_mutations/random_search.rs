@@ -1,6 +1,6 @@
 //! Measures how many mistakes the simulator finds on its own, starting at seed 0 for each.
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use mistakes::{Area, Mistake};
 
 use super::Selection;
@@ -100,6 +100,10 @@ pub fn is_transactional(mistake: Mistake) -> bool {
 
 /// The simulator's arguments that enable a mistake, with the workload and the topics that reach it.
 pub fn arguments_for(mistake: Mistake) -> String {
+    format!("--mistake {mistake} {}", workload_arguments(mistake))
+}
+
+fn workload_arguments(mistake: Mistake) -> String {
     let workload = if is_transactional(mistake) {
         "transactional"
     } else if mistake.area() == Area::ShareAndStreams {
@@ -108,7 +112,7 @@ pub fn arguments_for(mistake: Mistake) -> String {
         "basic"
     };
     let tiered = if mistake.area() == Area::TieredStorage { " --tiered" } else { "" };
-    format!("--mistake {mistake} --workload {workload}{tiered}")
+    format!("--workload {workload}{tiered}")
 }
 
 fn check_basic(simulator: &Simulator, seeds_count: u64, checks: &mut Checks) -> Result<()> {
@@ -156,8 +160,23 @@ fn search(simulator: &Simulator, mistake: Mistake, seeds_count: u64) -> Result<O
     let verdicts = verdicts(&simulator.run_until_failure(0..seeds_count, &arguments_for(mistake))?);
 
     let first = verdicts.iter().find(|(_, verdict)| !verdict.starts_with(TOO_LITTLE));
+    if let Some((seed, _)) = first {
+        check_passes_without(simulator, mistake, *seed)?;
+    }
+
     let seed = first.map_or_else(|| "never".to_owned(), |(seed, _)| format!("seed {seed}"));
     let check = first.and_then(|(_, verdict)| verdict.split(':').next());
     println!("  | {:?} | {} | {seed} | {} |", mistake.area(), mistake.text(), check.unwrap_or_default());
     Ok(check.map(str::to_owned))
+}
+
+/// A seed that fails anyway would seem to detect every mistake.
+fn check_passes_without(simulator: &Simulator, mistake: Mistake, seed: u64) -> Result<()> {
+    let arguments = workload_arguments(mistake);
+    let failures = verdicts(&simulator.run_until_failure(seed..seed + 1, &arguments)?);
+    ensure!(
+        failures.is_empty(),
+        "seed {seed} also fails without a mistake, with `{arguments}`: {failures:?}"
+    );
+    Ok(())
 }
