@@ -161,7 +161,8 @@ impl Entry {
             created: TimestampMs(fields.try_get_i64()?),
             last_crc: fields.try_get_u32()?,
         };
-        let is_valid = (0..entry.end.0).contains(&entry.start.0) && entry.data_bytes <= DATA_BYTES_MAX;
+        let is_valid =
+            (0..entry.end.0).contains(&entry.start.0) && (1..=DATA_BYTES_MAX).contains(&entry.data_bytes);
         require(is_valid, "an entry has invalid offsets or an invalid size").map(|()| entry)
     }
 }

@@ -172,6 +172,16 @@ fn only_a_head_with_flags_has_a_version_that_old_brokers_refuse() {
     }
 }
 
+/// No object is written without a batch, and `retention.bytes` would never delete one.
+#[test]
+fn a_head_that_names_an_empty_object_is_refused() {
+    let decoded =
+        |data_bytes| Head::decode(&head_with(&[Entry { data_bytes, ..entry(0..5, 1) }]).encode().unwrap());
+
+    assert!(decoded(1).is_ok());
+    assert!(decoded(0).is_err());
+}
+
 /// An object of one byte for each record. `id` is its random number and its time of creation.
 fn entry(offsets: std::ops::Range<i64>, id: u64) -> Entry {
     Entry {
