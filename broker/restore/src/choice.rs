@@ -37,19 +37,37 @@ impl Reader<'_> {
         Ok(point?)
     }
 
+    /// Like [`Reader::choose`] for a time, as if the bucket had only the points with these `names`.
+    pub(crate) async fn choose_among(
+        self,
+        names: &[String],
+        choice: &PointChoice,
+    ) -> Result<RecoveryPoint, Problem> {
+        assert!(choice.is_time(), "a name or a pin means one point");
+        let (_, point) = self.find_among(names, choice).await?.ok_or_else(|| self.point_not_found(choice))?;
+        Ok(point?)
+    }
+
     /// The point that a choice means, whose pin is resolved.
     pub async fn find(self, choice: &PointChoice) -> Result<Option<ChosenPoint>, RemoteError> {
         let names = match choice {
             PointChoice::Named(name) => vec![name.clone()],
             _ => self.point_names().await?,
         };
+        self.find_among(&names, choice).await
+    }
 
+    async fn find_among(
+        self,
+        names: &[String],
+        choice: &PointChoice,
+    ) -> Result<Option<ChosenPoint>, RemoteError> {
         if let PointChoice::At(time) = choice
-            && let Some(point) = self.point_with_time(&names, *time).await?
+            && let Some(point) = self.point_with_time(names, *time).await?
         {
             return Ok(Some((point.name.clone(), Ok(point))));
         }
-        self.newest_accepted(&names, choice, &|point| choice.accepts(point)).await
+        self.newest_accepted(names, choice, &|point| choice.accepts(point)).await
     }
 
     /// The newest complete point. `names` are in order. A corrupt one is an error, and is never skipped.
@@ -75,9 +93,12 @@ impl Reader<'_> {
         Ok(count)
     }
 
-    /// The names from the newest point that had ended before `time` to one that was certainly begun at or after it.
-    pub(crate) async fn points_around(self, time: TimestampMs) -> Result<Vec<String>, Problem> {
-        let names = self.point_names().await?;
+    /// The `names` from the newest point that had ended before `time` to one that was certainly begun at or after it.
+    pub(crate) async fn points_around(
+        self,
+        names: &[String],
+        time: TimestampMs,
+    ) -> Result<Vec<String>, Problem> {
         let not_found = |side: &str, advice: &str| {
             let detail =
                 format!("{} has no complete recovery point {side} {}; {advice}", self.url(), time.utc_text());
@@ -85,7 +106,7 @@ impl Reader<'_> {
         };
 
         let base =
-            self.newest_accepted(&names, &PointChoice::At(time), &|point| point.finished() < time).await?;
+            self.newest_accepted(names, &PointChoice::At(time), &|point| point.finished() < time).await?;
         let (_, base) = base.ok_or_else(|| {
             not_found("before", "check the time zone, and the points with `ottla backups list`")
         })?;

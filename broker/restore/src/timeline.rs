@@ -51,9 +51,24 @@ impl Timeline {
         moment: &Moment,
         keeps: TopicFilter<'_>,
     ) -> Result<Self, Problem> {
+        match moment {
+            Moment::Point(choice) => {
+                Ok(Self::read(reader, &[reader.choose(choice).await?.name], None, keeps).await?)
+            }
+            Moment::Time(_) => Self::choose_among(reader, &reader.point_names().await?, moment, keeps).await,
+        }
+    }
+
+    /// Finds the points for a moment that is given by a time, among those with the names of the `candidates`.
+    pub(crate) async fn choose_among(
+        reader: Reader<'_>,
+        candidates: &[String],
+        moment: &Moment,
+        keeps: TopicFilter<'_>,
+    ) -> Result<Self, Problem> {
         let (names, until) = match moment {
-            Moment::Point(choice) => (vec![reader.choose(choice).await?.name], None),
-            Moment::Time(time) => (reader.points_around(*time).await?, Some(*time)),
+            Moment::Point(choice) => (vec![reader.choose_among(candidates, choice).await?.name], None),
+            Moment::Time(time) => (reader.points_around(candidates, *time).await?, Some(*time)),
         };
 
         let timeline = Self::read(reader, &names, until, keeps).await?;

@@ -44,7 +44,10 @@ impl TopicSelection {
             moment => moment.clone(),
         };
         let selects = |topic: &PointTopic| topic.name == self.name && self.id.is_none_or(|id| id == topic.id);
-        let timeline = Timeline::choose(reader, &moment, &selects).await?;
+        let mut timeline = Timeline::choose(reader, &moment, &selects).await?;
+        if let Some(continued) = self.points_in_place_of(reader, &timeline).await? {
+            timeline = Timeline::choose_among(reader, &continued, &moment, &selects).await?;
+        }
         timeline.require_immutable(
             "it cannot restore a topic into a live cluster; restore a new cluster from it",
         )?;
@@ -75,6 +78,31 @@ impl TopicSelection {
         } else {
             RestoreEnd::AtPoint
         }
+    }
+
+    /// The points of this cluster's history, if a time has led to those of a cluster from which it has taken the bucket
+    /// back. They may have other records at the same offsets, so they count only for a topic that this cluster never had.
+    async fn points_in_place_of(
+        &self,
+        reader: Reader<'_>,
+        timeline: &Timeline,
+    ) -> Result<Option<Vec<String>>, RemoteError> {
+        let is_chosen_by_time = match &self.moment {
+            // A point's exact time names it.
+            Moment::Point(PointChoice::At(time)) => *time != timeline.base.point.time,
+            Moment::Point(choice) => choice.is_time(),
+            Moment::Time(_) => true,
+        };
+        if !is_chosen_by_time || timeline.points().all(|saved| saved.point.cluster_id == self.cluster_id) {
+            return Ok(None);
+        }
+
+        let continued = reader.continued_points(&reader.point_names().await?, &self.cluster_id).await?;
+        if timeline.points().all(|saved| continued.contains(&saved.point.name)) {
+            return Ok(None);
+        }
+        let has_topic = self.newest_sighting(reader, &continued).await?.is_some();
+        Ok(has_topic.then_some(continued))
     }
 
     async fn newest_point(&self, reader: Reader<'_>) -> Result<String, Problem> {
@@ -196,27 +224,29 @@ impl Reader<'_> {
         let reads = names.iter().map(|name| self.point(name).boxed());
         let mut reads = futures::stream::iter(Vec::from_iter(reads)).buffered(CONCURRENT_POINTS);
 
-        let mut history: Vec<RecoveryPoint> = Vec::new();
-        let return_to = |history: &mut Vec<RecoveryPoint>, cluster_id: &str| {
-            mistakes::inject!(AbandonedHistoryIsRestored => return);
-            if let Some(last) = history.iter().rposition(|point| point.cluster_id == cluster_id) {
-                history.truncate(last + 1);
-            }
-        };
+        let mut points = Vec::new();
         while let Some(read) = reads.next().await {
-            let point = match read {
-                Err(error) if error.is_corruption() => continue,
-                read => read?,
-            };
-            if let Some(point) = point {
-                return_to(&mut history, &point.cluster_id);
-                history.push(point);
+            match read {
+                Err(error) if error.is_corruption() => {}
+                read => points.extend(read?),
             }
         }
 
-        // The owner may not have written a point since it took the bucket back.
-        return_to(&mut history, cluster_id);
-        Ok(history.into_iter().map(|point| point.name).collect())
+        // An owner continues its own last point. A new one continues that of its predecessor.
+        let mut history = Vec::new();
+        let mut owner = cluster_id;
+        let mut earlier = &points[..];
+        while let Some(last) = earlier.len().checked_sub(1) {
+            let own = earlier.iter().rposition(|point| point.cluster_id == owner);
+            mistakes::inject!(AbandonedHistoryIsRestored => let own = None);
+            let position = own.unwrap_or(last);
+
+            history.push(earlier[position].name.clone());
+            owner = &earlier[position].cluster_id;
+            earlier = &earlier[..position];
+        }
+        history.reverse();
+        Ok(history)
     }
 }
 

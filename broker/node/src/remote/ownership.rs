@@ -263,7 +263,10 @@ impl<E: Env> Ownership<E> {
             }
 
             let checked_at = self.context.node.env.now();
-            while self.context.feature_level() == level && self.claimant() == claimant {
+            // An upload or a deletion may find first that another cluster has taken the bucket.
+            let role = self.role();
+            while self.context.feature_level() == level && self.claimant() == claimant && self.role() == role
+            {
                 self.context
                     .node
                     .env

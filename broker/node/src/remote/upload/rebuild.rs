@@ -8,10 +8,12 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use env::{Env, PutCondition};
+use model::retention::Expiry;
 use remote::{Head, PointTopic, RecoveryPoint, keys};
 use restore::Reading;
 
 use super::head_writer::HeadWriter;
+use super::pass::total_retention;
 use crate::remote::context::with_log;
 use crate::remote::read::LogShape;
 use crate::remote::{RemoteError, RemoteErrorKind, RemoteOwner};
@@ -22,6 +24,8 @@ type FormerPoints = Vec<Vec<PointTopic>>;
 
 impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
     /// Replaces an earlier owner's head that lacks records which the log still has. Returns whether it has done so.
+    ///
+    /// Fails if the log's first records are gone for good, because the log would follow the head's start unnoticed.
     pub(super) async fn rebuild(&mut self, log: &LogShape) -> Result<bool, RemoteError> {
         mistakes::inject!(HeadIsNotRebuilt => return Ok(false));
         let may_be_removed_by_other_owner = self.version.is_none() && self.writer.generation > 1;
@@ -37,13 +41,25 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         }
 
         let former = if has_remote_records { self.find_former_head(log).await? } else { None };
+        let former = former.filter(|former| lacks_end || former.log_start < self.head.log_start);
+
+        let found_start = former.as_ref().unwrap_or(&self.head).log_start.min(log.local_start);
+        if found_start > log.offsets.start {
+            // A former head is written in any case, because the point that names it would expire meanwhile.
+            if former.is_none() && !self.may_have_expired_start()? {
+                return Err(self.uploads.reads.gap(self.partition, log.offsets.start..found_start));
+            }
+            tracing::warn!(partition = %self.partition.topic_partition(), from = log.offsets.start.0, to = found_start.0,
+                "giving up the first records of a partition, because another owner of the bucket has deleted their objects");
+        }
+
         let head = match former {
-            Some(former) if lacks_end || former.log_start < self.head.log_start => former,
+            Some(former) => former,
             // The disk has records that the head has dropped, so all that it has is uploaded again.
-            _ if self.head.log_start > log.local_start => {
+            None if self.head.log_start > log.local_start => {
                 Head::empty(&self.head.topic, self.head.writer, log.local_start)
             }
-            _ => return Ok(false),
+            None => return Ok(false),
         };
 
         tracing::warn!(partition = %self.partition.topic_partition(), start = head.log_start.0, end = head.end().0,
@@ -54,6 +70,16 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         self.protect_former_objects();
         self.is_rebuilt = true;
         Ok(true)
+    }
+
+    /// Whether the topic's own retention may have deleted the records before the head's start too, as is usual after a
+    /// restore of older volumes. Their timestamps are gone with their objects, so any limit of time may have.
+    fn may_have_expired_start(&self) -> Result<bool, RemoteError> {
+        // Those records had at least one byte.
+        let remote_bytes = self.head.size_bytes() + 1;
+        with_log(self.partition, |log| {
+            total_retention(log, remote_bytes, log.env().wall_clock()) != Expiry::NONE
+        })
     }
 
     /// A head of an earlier owner that has the log's records up to those on the disk, and whose objects exist. If none has

@@ -1,9 +1,12 @@
 //! Takeovers by mistake and the way back, and what a later owner does with an earlier one's records.
 
+use client::TopicRestore;
+
 use super::backup::with_backup;
 use super::mishaps::{TIERED, UNTIL_SWEPT};
-use super::topic_restore::newest;
+use super::topic_restore::{newest, until};
 use super::*;
+use crate::cluster::log_lines::LogLines;
 
 impl Cluster {
     /// A cluster that goes back to `point` and owns the bucket, while this one is down.
@@ -24,14 +27,33 @@ impl Cluster {
 
     /// As the runbook's way back says.
     pub(super) async fn take_back(&mut self) {
-        self.boot_as_owner().await;
+        self.boot_as_owner(3).await;
         self.until(async || self.head().is_some_and(|head| head.writer.generation == 3)).await;
     }
 
-    async fn boot_as_owner(&mut self) {
+    async fn boot_as_owner(&mut self, generation: u32) {
         self.destroy().await;
-        self.remote.takeover_generation = 3;
+        self.remote.takeover_generation = generation;
         self.boot_all().await;
+    }
+
+    async fn delete_records_before(&self, offset: i64) {
+        let new_start = [(partition(), Some(Offset(offset)))].into();
+        self.client.delete_records(&new_start).await.remove(0).1.unwrap();
+    }
+
+    /// Writes offsets 0 to 59 to the tiered topic. Another owner then deletes the first 30, and their objects go.
+    async fn lose_first_records_to_another_owner(&mut self) {
+        self.configure(&TIERED).await;
+        self.write_remote(0..60).await;
+        let point = self.point().await;
+        // Otherwise the restart would find the files of the deleted segments.
+        self.world.sleep(10 * SECOND).await;
+
+        let mistake = self.replaced_by("b", &point).await;
+        mistake.delete_records_before(30).await;
+        self.world.sleep(2 * UNTIL_SWEPT).await;
+        mistake.destroy().await;
     }
 
     async fn restore_reason(&self) -> String {
@@ -110,8 +132,7 @@ fn the_retention_of_another_owner_deletes_nothing_of_a_cluster_that_takes_its_bu
             first.world.sleep(10 * SECOND).await;
 
             let mistake = first.replaced_by("b", &point).await;
-            let new_start = [(partition(), Some(Offset(deleted_count)))].into();
-            mistake.client.delete_records(&new_start).await.remove(0).1.unwrap();
+            mistake.delete_records_before(deleted_count).await;
             mistake.point().await;
             mistake.destroy().await;
 
@@ -151,14 +172,113 @@ fn a_cluster_that_takes_its_bucket_back_finds_its_records_in_the_other_owners_fi
         let mistake = first.restored("b", |config| config.takes_over = true).await;
         mistake.point().await;
         assert!(first.objects("/former-head").is_empty(), "the takeover has discarded records");
-        let new_start = [(partition(), Some(Offset(10)))].into();
-        mistake.client.delete_records(&new_start).await.remove(0).1.unwrap();
+        mistake.delete_records_before(10).await;
         mistake.point().await;
         mistake.destroy().await;
 
         first.take_back().await;
         first.world.sleep(UNTIL_SWEPT).await;
         assert_eq!(first.read().await, Vec::from_iter(0..60));
+    });
+}
+
+#[test]
+fn first_records_that_another_owner_has_deleted_for_good_are_reported_until_their_loss_is_accepted() {
+    with_backup(async |first| {
+        first.configure(&[("retention.ms", "-1")]).await;
+        first.lose_first_records_to_another_owner().await;
+
+        first.boot_as_owner(3).await;
+        first.until(async || first.status().await.partition_reason == "RemoteRecordsMissing").await;
+        let detail = first.status().await.partition_detail;
+        assert!(detail.contains("offsets 0 to 29") && detail.contains("before offset 30"), "{detail}");
+        first.until(async || first.fetch(30).await == (ErrorCode::None, true)).await;
+        assert_eq!(first.fetch(0).await, (ErrorCode::KafkaStorageError, false));
+        first.world.sleep(UNTIL_SWEPT).await;
+        assert_eq!(first.status().await.partition_reason, "RemoteRecordsMissing");
+
+        first.delete_records_before(30).await;
+        first.write_remote(60..70).await;
+        first.until(async || first.status().await.partition_problem_count == 0).await;
+        assert_eq!(first.read().await, Vec::from_iter(30..70));
+    });
+}
+
+#[test]
+fn first_records_that_may_have_expired_here_too_do_not_stop_the_uploads() {
+    with_backup(async |first| {
+        first.configure(&[("retention.ms", "3600000")]).await;
+        first.lose_first_records_to_another_owner().await;
+
+        let (log, _guard) = LogLines::capture("ottla_node::remote::upload::rebuild");
+        first.take_back().await;
+        first.write_remote(60..70).await;
+        assert_eq!(first.read().await, Vec::from_iter(30..70));
+
+        let lines = log.take();
+        assert!(lines.iter().any(|line| line.starts_with("WARN") && line.contains("giving up")), "{lines:?}");
+    });
+}
+
+#[test]
+fn a_topic_is_restored_to_a_time_as_its_own_cluster_had_it() {
+    with_backup(async |first| {
+        first.remote.delete_delay = 600 * SECOND;
+        first.restart().await;
+        first.write(0..10).await;
+        let early = first.point().await;
+        first.write(10..30).await;
+        first.point().await;
+
+        let mut mistake = first.replaced_by("b", &early).await;
+        mistake.write(10..15).await;
+        mistake.point().await;
+        let first_time = mistake.quiet_time().await;
+        mistake.point().await;
+        mistake.destroy().await;
+
+        first.take_back().await;
+        first.write(30..40).await;
+        first.point().await;
+        first.destroy().await;
+
+        // The points in between stay those of the first cluster, although the other has abandoned them in its turn.
+        mistake.boot_as_owner(4).await;
+        mistake.until(async || mistake.status().await.generation == 4).await;
+        mistake.point().await;
+        let second_time = mistake.quiet_time().await;
+        mistake.point().await;
+        mistake.destroy().await;
+
+        first.boot_as_owner(5).await;
+        first.until(async || first.status().await.generation == 5).await;
+        first.write(40..50).await;
+        first.point().await;
+
+        for (time, end) in [(first_time, 30), (second_time, 40)] {
+            let to_point = TopicRestore { point: Some(time.utc_text()), ..newest() };
+            for restore in [until(time), to_point] {
+                let plan = first.client.plan_topic_restore(&restore).await.unwrap().0.unwrap();
+                assert_eq!(plan.partitions[0].end_offset, end, "{restore:?}");
+            }
+        }
+    });
+}
+
+#[test]
+fn a_running_owner_reports_a_takeover_as_soon_as_an_upload_finds_it() {
+    with_backup(async |first| {
+        first.remote.check_interval = 600 * SECOND;
+        first.restart().await;
+        first.write(0..10).await;
+        first.point().await;
+
+        let mut second = first.restored("b", |_| {}).await;
+        second.boot_as_owner(2).await;
+        second.until(async || second.head().is_some_and(|head| head.writer.generation == 2)).await;
+
+        first.write(10..20).await;
+        first.until(async || first.status().await.reason == "BucketOwnedByOtherCluster").await;
     });
 }
 
@@ -177,7 +297,7 @@ fn a_deleted_topic_is_restored_as_its_own_cluster_has_left_it() {
         mistake.point().await;
         mistake.destroy().await;
 
-        first.boot_as_owner().await;
+        first.boot_as_owner(3).await;
         first.until(async || first.status().await.generation == 3).await;
         first.point().await;
         first.restore_topic(&newest()).await;
