@@ -1,11 +1,11 @@
 // Everyday actions, shared sessions, and states that must not pass for zero or healthy.
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 
-import { call, column, eventually, file, inspect, inspectBothWidths, ottla, serve, shows, signalPart, start, stop, up, visit } from "./support.js";
+import { call, column, eventually, file, inspect, inspectBothWidths, ottla, scratch, serve, shows, signalPart, start, stop, up, visit } from "./support.js";
 
 const ready = await up("shop.yaml");
 const { url } = ready.console;
@@ -219,6 +219,23 @@ test("transaction markers are no lag, and a link whose worker has stopped has no
     signal("SIGCONT");
     await stop(own.child);
   }
+});
+
+test("the source of a promoted link has no link of its own, and its topics name that link", SLOW, async () => {
+  const manifest = readFileSync(new URL("shop.yaml", import.meta.url), "utf8").replace("replicas: 3", "replicas: 1");
+  const data = mkdtempSync(join(scratch, "up-"));
+  const mirroring = await up(file("promoted.yaml", manifest), data);
+  await eventually(async () => {
+    const { body } = await call(mirroring.console.url, "links", { cluster: "standby" });
+    assert.match(JSON.stringify(body), /"orders"/);
+  });
+  await stop(mirroring.child);
+
+  const own = await up(file("promoted.yaml", manifest.replace("mode: OffsetPreserving", "mode: OffsetPreserving\n  state: Promoted")), data);
+  const ask = async (name) => (await call(own.console.url, name, { cluster: "shop" })).body;
+  await eventually(async () => assert.equal((await ask("topics")).rows.find(({ name }) => name === "orders").owner?.name, "dr"));
+  assert.deepEqual((await ask("links")).links, []);
+  await stop(own.child);
 });
 
 test("logins share a snapshot only with the same credentials, and end separately", SLOW, async () => {

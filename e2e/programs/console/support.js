@@ -58,8 +58,7 @@ export async function serve(...args) {
   throw new Error(`ottla ${args.join(" ")} exited before it was ready`);
 }
 
-export function up(manifest) {
-  const data = mkdtempSync(join(scratch, "up-"));
+export function up(manifest, data = mkdtempSync(join(scratch, "up-"))) {
   return serve("up", "-f", new URL(manifest, import.meta.url).pathname, "--data-dir", data, "--free-ports");
 }
 

@@ -44,6 +44,17 @@ pub enum Promotion {
     Unsafe(Vec<String>),
 }
 
+/// The id of the link that keeps a topic read-only, from the link in its mark. Workers put a state after a slash.
+pub fn marking_link(mark: &str) -> &str {
+    mark.split_once('/').map_or(mark, |(id, _)| id)
+}
+
+/// Like [`marking_link`], if the topic's cluster is that link's target, and so has its state. The fenced source of a
+/// promotion is on the other side.
+pub fn targeting_link(mark: &str) -> Option<&str> {
+    (!mark.is_empty() && !mark.ends_with("/fence")).then(|| marking_link(mark))
+}
+
 /// Whether a copy in this state is writable.
 pub fn is_switched(state: TopicState) -> bool {
     matches!(state, TopicState::Promoted | TopicState::FailedOver)

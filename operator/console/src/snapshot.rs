@@ -54,7 +54,7 @@ pub struct Snapshot {
     /// Whether the brokers list only the groups that the user may describe.
     pub hides_groups: bool,
     pub overheads: Overheads,
-    /// The link of each read-only copy.
+    /// The link in the mark of each read-only topic, which may have a state after its id.
     pub copies: BTreeMap<String, String>,
 }
 

@@ -16,7 +16,7 @@ use plan::kinds::groups::QUEUE_TOPIC_KEY;
 use super::{Area, Problem, Severity};
 use crate::backup::format_age;
 use crate::connect::{self, Storage};
-use crate::link::{Link, is_switched};
+use crate::link::{Link, is_switched, targeting_link};
 use crate::unread::{Unread, within};
 use crate::{counted, group_configs};
 
@@ -58,7 +58,9 @@ async fn read_links<E: Env>(client: &Client<E>, search: &Search<'_>) -> Vec<Prob
     let state_topics = search.metadata.topics.keys().filter_map(|name| name.strip_prefix(STATE_PREFIX));
     let mut ids: BTreeSet<String> = state_topics.map(str::to_owned).collect();
     match within(client, search.limit, client.describe_mirror_topics()).await {
-        Ok(marked) => ids.extend(marked.into_iter().map(|topic| topic.mark.link).filter(|id| !id.is_empty())),
+        Ok(marked) => {
+            ids.extend(marked.iter().filter_map(|topic| targeting_link(&topic.mark.link)).map(str::to_owned))
+        }
         // Only Ottla has marks.
         Err(Unread::Unsupported(_)) => {}
         Err(cause) => problems.push(Problem::unread(Area::Links, "the mirror links", &cause)),

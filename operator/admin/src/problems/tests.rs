@@ -5,7 +5,7 @@ use client::{BrokerError, ClientError, LogDir, Quorum, QuorumReplica};
 use model::{ErrorCode, LeaderEpoch, NodeId, Offset, TimestampMs, Uuid};
 
 use super::*;
-use crate::link::Link;
+use crate::link::{Link, targeting_link};
 
 #[test]
 fn a_voter_that_does_not_fetch_is_named() {
@@ -53,6 +53,12 @@ fn a_disk_affects_the_health_once_it_is_full_or_offline() {
         let warning = brokers::for_nearly_full(&[(NodeId(1), Ok(vec![dir]))].into());
         assert_eq!(failure.xor(warning).map(|problem| problem.severity), expected);
     }
+}
+
+#[test]
+fn a_link_is_looked_for_only_on_its_target_and_by_its_id() {
+    let marks = ["a.dr", "a.dr/stopping", "a.dr/diverged", "a.dr/fence", ""];
+    assert_eq!(marks.map(targeting_link), [Some("a.dr"), Some("a.dr"), Some("a.dr"), None, None]);
 }
 
 #[test]

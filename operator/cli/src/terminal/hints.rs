@@ -160,6 +160,8 @@ fn after_code(error: &BrokerError) -> Option<String> {
         }
         // The message has the limit, and a tenant may not describe the policies.
         ErrorCode::PolicyViolation if says(" policy '") => return None,
+        // Only a link's target has its status, and the message says where to produce.
+        ErrorCode::PolicyViolation if says("whose promotion") => return None,
         ErrorCode::PolicyViolation if says("mirror link") => "ottla mirror status".to_owned(),
         ErrorCode::PolicyViolation if says("restore") => "ottla backups status".to_owned(),
         ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => {
@@ -245,6 +247,12 @@ mod tests {
                 PolicyViolation,
                 "read-only because of mirror link 'dr'",
                 "ottla mirror status",
+            ),
+            (
+                partition_0("t"),
+                PolicyViolation,
+                "read-only because of mirror link 'dr', whose promotion moves it",
+                "",
             ),
             (Subject::topic("restored"), PolicyViolation, "topic 'restored' violates policy 'p'", ""),
             (Subject::topic("t"), PolicyViolation, "too many partitions", ""),

@@ -34,7 +34,11 @@ pub async fn read(call: &Call<'_>, snapshot: &Snapshot, is_for_change: bool) -> 
             call.session.copies.lock().insert((Instant::now(), copies)).1.clone()
         }
     };
-    copies.links.extend(snapshot.copies.clone());
+    let marked = snapshot
+        .copies
+        .iter()
+        .map(|(topic, mark)| (topic.clone(), admin::link::marking_link(mark).to_owned()));
+    copies.links.extend(marked);
     copies
 }
 

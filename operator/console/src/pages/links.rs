@@ -22,7 +22,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     let may_describe = call.may_describe_cluster().await?;
     let (mut declared, failure) = if may_describe { declared(call).await } else { Default::default() };
     let with_state = with_state(&snapshot);
-    let marked = snapshot.copies.values().map(String::as_str);
+    let marked = snapshot.copies.values().filter_map(|mark| admin::link::targeting_link(mark));
 
     let mut links = BTreeMap::new();
     for id in with_state.iter().copied().chain(marked).collect::<BTreeSet<&str>>() {

@@ -104,6 +104,8 @@ pub fn promotes(context: &Context) -> Result<()> {
     let up = site.start(&site.example.replace("state: Mirroring", "state: Promoted"))?;
     eventually("the promotion", || site.produce(&up, STANDBY, "3"))?;
     site.wait_for(&up, STANDBY, &["1", "2", "3"])?;
+    // It exits with another code if it takes the fence for a link to this cluster.
+    eventually("a healthy status of the old source", || site.ottla(&up, MAIN, &["status"], ""))?;
     ensure!(site.ottla(&up, MAIN, &["mirror", "release", "orders"], "").is_err(), "release needs no --yes");
     ensure!(site.produce(&up, MAIN, "refused").is_err(), "the old source accepted a write");
     site.ottla(&up, MAIN, &["mirror", "release", "orders", "--yes"], "")?;
