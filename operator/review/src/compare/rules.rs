@@ -350,7 +350,7 @@ const CLUSTER: &[Rule] = &[
         &["remoteStorage.takeoverGeneration"],
         Set,
         BucketTakenOver,
-        "another owner of the bucket can only read it",
+        "another owner of the bucket can only read it, and its records that these brokers lack are discarded",
     ),
     rule(
         &["remoteStorage.url", "remoteStorage.endpoint", "remoteStorage.account", "remoteStorage.movedFrom"],
