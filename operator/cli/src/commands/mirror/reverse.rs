@@ -79,6 +79,14 @@ fn reverse(file: &ManifestFile, desired: Option<&str>, name: Option<&str>) -> Re
         return Err(format!("the link back needs another name than {old_name}; change --name"));
     }
 
+    if is_manifest && !back["source"]["bootstrapServers"].is_null() {
+        return Err(format!(
+            "link {old_name} reaches its source by bootstrapServers, and a link back writes only to a KafkaCluster. Reverse a \
+             copy of the link whose source is {{cluster: NAME}}, and apply the result beside that cluster; see \
+             docs/operations/disaster-recovery.md#1-create-the-link-back-and-promote-it"
+        ));
+    }
+
     turn_around(&mut back);
     if is_manifest {
         back =
@@ -170,6 +178,18 @@ spec:
         });
         assert_eq!(back["spec"], expected);
         assert!(reversed(manifest, Some("Not A Name")).unwrap_err().contains("metadata.name"));
+    }
+
+    #[test]
+    fn a_source_without_a_resource_is_refused_in_terms_of_the_users_file() {
+        let manifest = "
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaMirrorLink
+metadata: {name: dr}
+spec: {source: {bootstrapServers: 'main:9092'}, target: {cluster: standby}, mode: OffsetPreserving}";
+
+        let message = reversed(manifest, None).unwrap_err();
+        assert!(message.starts_with("link dr reaches its source by bootstrapServers"), "{message}");
     }
 
     #[test]
