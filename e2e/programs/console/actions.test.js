@@ -221,7 +221,7 @@ test("transaction markers are no lag, and a link whose worker has stopped has no
   }
 });
 
-test("the source of a promoted link has no link of its own, and its topics name that link", SLOW, async () => {
+test("the source of a promoted link looks for no report of it, and its topics name that link", SLOW, async () => {
   const manifest = readFileSync(new URL("shop.yaml", import.meta.url), "utf8").replace("replicas: 3", "replicas: 1");
   const data = mkdtempSync(join(scratch, "up-"));
   const mirroring = await up(file("promoted.yaml", manifest), data);
@@ -234,7 +234,9 @@ test("the source of a promoted link has no link of its own, and its topics name 
   const own = await up(file("promoted.yaml", manifest.replace("mode: OffsetPreserving", "mode: OffsetPreserving\n  state: Promoted")), data);
   const ask = async (name) => (await call(own.console.url, name, { cluster: "shop" })).body;
   await eventually(async () => assert.equal((await ask("topics")).rows.find(({ name }) => name === "orders").owner?.name, "dr"));
-  assert.deepEqual((await ask("links")).links, []);
+  // Both links are listed as resources. Only their target has a report to read.
+  const listed = (await ask("links")).links.map(({ owner, report, failure }) => [owner.name, report ?? failure ?? null]);
+  assert.deepEqual(listed, [["dr", null], ["paused", null]]);
   await stop(own.child);
 });
 
