@@ -22,6 +22,7 @@ use std::time::Duration;
 use env::{Conn, ConnOf, ConnReader, ConnWriter, Env, FileOf, Part};
 use model::Instant;
 use tokio::sync::oneshot;
+use wire::ApiKey;
 
 use super::client_quotas::ExcessConnection;
 use super::clients::ListedClient;
@@ -52,6 +53,17 @@ const SLOW_WRITE_BYTES_MIN: u64 = 64 << 10;
 const REFUSAL_LINGER: Duration = Duration::from_secs(1);
 /// How long the changes of a closed connection may take to reach their outcome. It is recorded as unknown after that.
 const CHANGE_GRACE: Duration = Duration::from_secs(5);
+/// What a client may send last, without waiting for the response. As in Kafka, these take effect although their connection
+/// has closed. Otherwise a busy coordinator would lose a commit, or keep a member's partitions until its session expires.
+const PARTING_REQUESTS: [ApiKey; 7] = [
+    ApiKey::OffsetCommit,
+    ApiKey::LeaveGroup,
+    ApiKey::ConsumerGroupHeartbeat,
+    ApiKey::ShareGroupHeartbeat,
+    ApiKey::ShareAcknowledge,
+    ApiKey::StreamsGroupHeartbeat,
+    ApiKey::EndTxn,
+];
 
 /// An encoded response; empty if the request expects none.
 pub(crate) type EncodedResponse<E> = Vec<Part<FileOf<E>>>;
@@ -113,8 +125,8 @@ pub(crate) async fn serve<E: Env>(
         peer.turns.close();
         connection
             .as_mut()
-            .filter(|_| has_changes || has_turns)
             .map(|connection| std::mem::take(&mut connection.in_flight))
+            .filter(|requests| has_changes || has_turns || requests.iter().any(InFlightRequest::is_parting))
     };
 
     let other = *peer.broker.lock();
@@ -126,8 +138,9 @@ pub(crate) async fn serve<E: Env>(
     }
 }
 
-/// Lets the requests of a closed connection continue until the audit log has the outcomes of their changes, and
-/// those with `acks=0` that wait for packs are appended. Their producer may close as soon as it has sent them.
+/// Lets the requests of a closed connection continue until the audit log has the outcomes of their changes, the
+/// [`PARTING_REQUESTS`] are done, and those with `acks=0` that wait for packs are appended. Their producer may close as
+/// soon as it has sent them.
 async fn finish_changes<E: Env>(
     server: &SocketServer<E>,
     peer: &Peer,
@@ -136,11 +149,10 @@ async fn finish_changes<E: Env>(
     let recorded = poll_fn(|cx| {
         advance(server, peer, &mut requests, cx);
         requests.retain(|request| matches!(request.response, ResponseState::Later { .. }));
-        if peer.unrecorded_change_count.load(Ordering::Relaxed) == 0 && peer.turns.unfinished_count() == 0 {
-            Poll::Ready(())
-        } else {
-            Poll::Pending
-        }
+        let is_done = peer.unrecorded_change_count.load(Ordering::Relaxed) == 0
+            && peer.turns.unfinished_count() == 0
+            && !requests.iter().any(InFlightRequest::is_parting);
+        if is_done { Poll::Ready(()) } else { Poll::Pending }
     });
     env::timeout(&server.node.env, CHANGE_GRACE, recorded).await;
 }
@@ -237,6 +249,12 @@ struct InFlightRequest<E: Env> {
 impl<E: Env> InFlightRequest<E> {
     fn new(response: ResponseState<E>, blocks: bool, budget: Budget) -> Self {
         Self { response, blocks, is_queued: false, timeline: None, budget, charge: None }
+    }
+
+    /// Whether it is one of the [`PARTING_REQUESTS`], and not done yet.
+    fn is_parting(&self) -> bool {
+        matches!(self.response, ResponseState::Later { .. })
+            && self.timeline.is_some_and(|timeline| PARTING_REQUESTS.contains(&timeline.key))
     }
 
     /// Counts the response as unsent, if it is ready and not small.

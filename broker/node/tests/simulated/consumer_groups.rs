@@ -21,7 +21,7 @@ use super::{DIR, HOST, TOPIC, client_of, config, create_flushed_topic, format};
 const TOPIC_RESOURCE: i8 = 2;
 const GROUP_RESOURCE: i8 = 32;
 
-async fn heartbeat(
+pub(crate) async fn heartbeat(
     client: &Client<SimEnv>,
     member_id: &str,
     member_epoch: i32,
@@ -40,7 +40,7 @@ async fn heartbeat(
 }
 
 /// Raises `group.version`, and creates the offsets topic.
-async fn enable(client: &Client<SimEnv>) {
+pub(crate) async fn enable(client: &Client<SimEnv>) {
     let update =
         FeatureUpdateKey { feature: "group.version".to_owned(), max_version_level: 1, ..Default::default() };
     let raise = UpdateFeaturesRequest { feature_updates: vec![update], ..Default::default() };

@@ -1,6 +1,7 @@
 //! Tests of a node on a simulated host, whose disk can be slow, full or broken.
 
 mod cleaner;
+mod closed_connections;
 mod cluster;
 mod consumer_groups;
 #[path = "../../../wire/tests/counting/mod.rs"]
