@@ -219,7 +219,8 @@ impl Sighting {
 
 impl Reader<'_> {
     /// Those of these points whose history the owner with this cluster id continues. If a cluster has taken the bucket back,
-    /// the points of the owners in between are left out. So are corrupt points.
+    /// the points of the owners in between are left out. So are corrupt points and those that the store refuses to give,
+    /// because one such point, however old, would otherwise prevent every restore.
     async fn continued_points(self, names: &[String], cluster_id: &str) -> Result<Vec<String>, RemoteError> {
         let reads = names.iter().map(|name| self.point(name).boxed());
         let mut reads = futures::stream::iter(Vec::from_iter(reads)).buffered(CONCURRENT_POINTS);

@@ -221,6 +221,52 @@ fn first_records_that_may_have_expired_here_too_do_not_stop_the_uploads() {
 }
 
 #[test]
+fn a_limit_of_size_excuses_the_loss_of_first_records_only_if_it_is_reached() {
+    with_backup(async |first| {
+        first.configure(&[("retention.ms", "-1"), ("retention.bytes", "1000000000")]).await;
+        first.lose_first_records_to_another_owner().await;
+
+        first.boot_as_owner(3).await;
+        first.until(async || first.status().await.partition_reason == "RemoteRecordsMissing").await;
+
+        first.configure(&[("retention.bytes", "1")]).await;
+        first.until(async || first.offset(OffsetSpec::Earliest).await >= Some(30)).await;
+        first.until(async || first.status().await.partition_problem_count == 0).await;
+    });
+}
+
+/// The first cluster's last point starts at 0, whose objects are gone. The other's pinned one starts at 20, and its head at 40.
+#[test]
+fn a_cluster_that_takes_its_bucket_back_recovers_the_first_records_that_remain() {
+    with_backup(async |first| {
+        first.configure(&[("retention.ms", "-1")]).await;
+        first.configure(&TIERED).await;
+        for range in [0..20, 20..40, 40..60] {
+            first.write_remote(range).await;
+        }
+        let point = first.point().await;
+        // Otherwise the restart would find the files of the deleted segments.
+        first.world.sleep(10 * SECOND).await;
+
+        let mistake = first.replaced_by("b", &point).await;
+        mistake.delete_records_before(20).await;
+        mistake.world.sleep(2 * UNTIL_SWEPT).await;
+        mistake.pinned_point("later").await;
+        mistake.delete_records_before(40).await;
+        mistake.world.sleep(2 * UNTIL_SWEPT).await;
+        mistake.destroy().await;
+
+        let (log, _guard) = LogLines::capture("ottla_node::remote::upload::rebuild");
+        first.take_back().await;
+        first.write_remote(60..70).await;
+        assert_eq!(first.read().await, Vec::from_iter(20..70));
+
+        let lines = log.take();
+        assert!(lines.iter().any(|line| line.starts_with("WARN") && line.contains("giving up")), "{lines:?}");
+    });
+}
+
+#[test]
 fn a_topic_is_restored_to_a_time_as_its_own_cluster_had_it() {
     with_backup(async |first| {
         first.remote.delete_delay = 600 * SECOND;
@@ -261,6 +307,59 @@ fn a_topic_is_restored_to_a_time_as_its_own_cluster_had_it() {
                 let plan = first.client.plan_topic_restore(&restore).await.unwrap().0.unwrap();
                 assert_eq!(plan.partitions[0].end_offset, end, "{restore:?}");
             }
+        }
+    });
+}
+
+#[test]
+fn another_owners_point_is_restored_if_its_name_or_exact_time_chooses_it() {
+    with_backup(async |first| {
+        first.remote.delete_delay = 600 * SECOND;
+        first.restart().await;
+        first.write(0..10).await;
+        let early = first.point().await;
+        first.write(10..30).await;
+        first.point().await;
+
+        let mistake = first.replaced_by("b", &early).await;
+        mistake.write(10..15).await;
+        mistake.point().await;
+        let newest_point = mistake.status().await.backup.unwrap();
+        mistake.destroy().await;
+
+        first.take_back().await;
+        first.point().await;
+
+        for point in [newest_point.point, TimestampMs(newest_point.point_time_ms).utc_text()] {
+            let restore = TopicRestore { point: Some(point), ..newest() };
+            let plan = first.client.plan_topic_restore(&restore).await.unwrap().0.unwrap();
+            assert_eq!(plan.partitions[0].end_offset, 15, "{restore:?}");
+        }
+    });
+}
+
+#[test]
+fn a_topic_that_only_another_owner_had_is_restored_from_its_points() {
+    with_backup(async |first| {
+        first.remote.delete_delay = 600 * SECOND;
+        first.restart().await;
+        first.write(0..10).await;
+        let early = first.point().await;
+
+        let mistake = first.replaced_by("b", &early).await;
+        mistake.create_on("other", 1).await;
+        mistake.point().await;
+        let time = mistake.quiet_time().await;
+        mistake.point().await;
+        mistake.destroy().await;
+
+        first.take_back().await;
+        first.point().await;
+
+        for choice in [newest(), until(time)] {
+            let restore = TopicRestore { topic: "other".into(), source: "other".into(), ..choice };
+            let plan = first.client.plan_topic_restore(&restore).await.unwrap().0.unwrap();
+            assert_eq!(plan.partitions.len(), 1, "{restore:?}");
         }
     });
 }
