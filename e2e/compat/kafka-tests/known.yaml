@@ -132,6 +132,11 @@
   tests:
     - org.apache.kafka.clients.producer.ProducerFailureHandlingTest#testCannotSendToInternalTopic
 
+- cause: harness
+  reason: "An interrupted consumer sometimes closes without sending its request to leave. Kafka marks the test as flaky (KAFKA-18031)."
+  tests:
+    - kafka.api.PlaintextConsumerTest#testCloseLeavesGroupOnInterrupt
+
 - cause: not-applicable
   reason: "The test expects the API versions, fields, config keys or feature levels of 4.3, and Ottla has those of 4.4."
   tests:
