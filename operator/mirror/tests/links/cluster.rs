@@ -6,7 +6,7 @@ use std::path::Path;
 
 use client::{
     AlterConfig, AlterConfigOp, Client, ClientConfig, ClientError, ConfigResource, CreateTopic, Fetcher,
-    FetcherConfig, IsolationLevel, OffsetCommit, OffsetSpec, OpenTransaction, Producer, ProducerConfig,
+    FetcherConfig, IsolationLevel, Lane, OffsetCommit, OffsetSpec, OpenTransaction, Producer, ProducerConfig,
     ProducerRecord,
 };
 use model::{ErrorCode, NodeId, Offset, PartitionIndex, TopicPartition, Uuid};
@@ -14,6 +14,8 @@ use node::{ListenerConfig, ListenerRole, Node, NodeConfig, SecurityProtocol};
 use security::acl::{Acl, AuthorizerConfig, CLUSTER_NAME, Operation, PatternType, Permission, ResourceType};
 use sim::{Host, SimEnv, World};
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
+use wire::ListOffsetsRequest;
+use wire::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 
 use crate::{LIMIT, SECOND};
 
@@ -279,6 +281,24 @@ impl Cluster {
             Some(listed.remove(0).1.ok()?.offset?.0)
         };
         Some(list(OffsetSpec::Earliest).await?..list(OffsetSpec::Latest).await?)
+    }
+
+    /// The highest high watermark that any broker reports now. A former leader that is cut off from the others still
+    /// answers with its last one, as in Kafka.
+    pub async fn highest_end(&self, topic: &str, partition: i32) -> Option<i64> {
+        let latest = ListOffsetsPartition { partition_index: partition, timestamp: -1, ..Default::default() };
+        let request = ListOffsetsRequest {
+            replica_id: -1,
+            topics: vec![ListOffsetsTopic { name: topic.to_owned(), partitions: vec![latest] }],
+            ..Default::default()
+        };
+        let ask = async |node| {
+            let connection = self.client.broker(NodeId(node), Lane::Shared).await.ok()?;
+            let response = connection.request_at(&request, 5, SECOND).await.ok()?;
+            let listed = &response.topics[0].partitions[0];
+            (listed.error_code == ErrorCode::None.code()).then_some(listed.offset)
+        };
+        futures::future::join_all((1..=self.hosts.len() as i32).map(ask)).await.into_iter().flatten().max()
     }
 
     /// The open transactions of all partitions of a topic, by partition.

@@ -105,9 +105,14 @@ impl Workload<'_> {
                 let target = commit.offset.0;
                 let position = Position { partition, target, source: self.commits.borrow()[partition] };
                 let is_new = self.positions.borrow_mut().insert(position);
-                if is_new && let Some(offsets) = self.b.offsets(&self.copy, topic_partition.partition.0).await
+                let index = topic_partition.partition.0;
+                if is_new
+                    && let Some(offsets) = self.b.offsets(&self.copy, index).await
+                    && target > offsets.end
                 {
-                    assert!(target <= offsets.end, "{position:?} is past the copy, {offsets:?}");
+                    // The client may have asked a former leader.
+                    let end = self.b.highest_end(&self.copy, index).await;
+                    assert!(Some(target) <= end, "{position:?} is past the copy, {offsets:?} or to {end:?}");
                 }
             }
             self.pause(SECOND..2 * SECOND).await;
