@@ -230,43 +230,45 @@ impl Queue {
 
     /// Consumes until the group has no lag, once the producers have stopped.
     pub(crate) async fn drain(&self) {
+        // A fetch from the bucket may return only one small object, so one member alone can exceed the run's time limit.
+        let members = self.topic.partitions().map(|partition| self.drain_partition(partition));
+        futures::future::join_all(members).await;
+    }
+
+    async fn drain_partition(&self, partition: TopicPartition) {
         let client = self.context.client();
         let env = &self.context.env;
-        for partition in self.topic.partitions() {
-            let end = self.context.committed_count(|it| *it == partition);
-            let mut deadline = env.now() + DRAIN_LIMIT;
-            loop {
-                let described = client
-                    .describe_share_offsets(GROUP)
-                    .await
-                    .ok()
-                    .and_then(|mut all| all.remove(&partition)?.ok());
-                if described
-                    .as_ref()
-                    .is_some_and(|it| (it.start, it.lag) == (Some(model::Offset(end)), Some(0)))
-                {
-                    break;
-                }
+        let member_id = format!("last-{}", partition.partition.0);
+        let end = self.context.committed_count(|it| *it == partition);
 
-                assert!(
-                    env.now() < deadline,
-                    "undelivered: {partition} ends at {end}, and the group stays at {described:?}"
-                );
-
-                match self.consume(&client, "last", partition.partition.0).await {
-                    Some(()) => deadline = env.now() + DRAIN_LIMIT,
-                    None => env.sleep(Duration::from_millis(100)).await,
-                }
+        let mut deadline = env.now() + DRAIN_LIMIT;
+        loop {
+            let all = client.describe_share_offsets(GROUP).await;
+            let described = all.ok().and_then(|mut all| all.remove(&partition)?.ok());
+            tracing::debug!(%partition, end, ?described, "draining the share group");
+            if described.as_ref().is_some_and(|it| (it.start, it.lag) == (Some(model::Offset(end)), Some(0)))
+            {
+                break;
             }
 
-            let skipped = (0..end).find(|offset| {
-                !self
-                    .records
-                    .lock()
-                    .get(&(partition.partition.0, *offset))
-                    .is_some_and(|it| it.may_be_accepted || it.may_have_failed)
-            });
-            assert!(skipped.is_none(), "undelivered: no member accepted {partition}@{skipped:?}");
+            assert!(
+                env.now() < deadline,
+                "undelivered: {partition} ends at {end}, and the group stays at {described:?}"
+            );
+
+            match self.consume(&client, &member_id, partition.partition.0).await {
+                Some(()) => deadline = env.now() + DRAIN_LIMIT,
+                None => env.sleep(Duration::from_millis(100)).await,
+            }
         }
+
+        let skipped = (0..end).find(|offset| {
+            !self
+                .records
+                .lock()
+                .get(&(partition.partition.0, *offset))
+                .is_some_and(|it| it.may_be_accepted || it.may_have_failed)
+        });
+        assert!(skipped.is_none(), "undelivered: no member accepted {partition}@{skipped:?}");
     }
 }
