@@ -1,9 +1,9 @@
 //! One client connection: reads request frames and writes their responses in order.
 //!
 //! A request is handled entirely in the connection's own task. It starts once the previous one has appended or is
-//! waiting. With [`IN_FLIGHT_COUNT_MAX`] requests in flight, reading pauses. Responses are sent in request order, and those
-//! that are ready together share one write. A malformed frame closes only its own connection, and so does a client that
-//! does not read its responses.
+//! waiting; one for offsets starts once all earlier ones are done. With [`IN_FLIGHT_COUNT_MAX`] requests in flight,
+//! reading pauses. Responses are sent in request order, and those that are ready together share one write. A malformed
+//! frame closes only its own connection, and so does a client that does not read its responses.
 
 mod excess;
 mod login;
@@ -291,6 +291,8 @@ struct Connection<E: Env> {
     session: Session,
     /// A frame that the session has put off. It comes before all others.
     deferred: Option<Frame>,
+    /// A request for offsets that waits until the earlier requests are done. No other is accepted meanwhile.
+    offsets_request: Option<Box<Frame>>,
     /// Dropped once the client has authenticated.
     unauthenticated: Option<oneshot::Sender<()>>,
     /// Its entry in the table of clients, from then on.
@@ -329,6 +331,7 @@ impl<E: Env> Connection<E> {
             in_flight: VecDeque::new(),
             session,
             deferred: None,
+            offsets_request: None,
             unauthenticated: Some(unauthenticated),
             listed: None,
         };
@@ -377,6 +380,12 @@ impl<E: Env> Connection<E> {
         let mut last_active = env.now();
         let mut idle = Box::pin(env.sleep_until(last_active + idle_max));
         loop {
+            if !self.has_pending_response()
+                && let Some(frame) = self.offsets_request.take()
+            {
+                self.handle(Ok(*frame))?;
+            }
+
             while self.may_accept()
                 && let Some(frame) =
                     self.deferred.take().map(Ok).or_else(|| self.frames.ready_frame().transpose())
@@ -408,7 +417,8 @@ impl<E: Env> Connection<E> {
             }
 
             let muted_until = self.muted_until();
-            let may_read = muted_until.is_none() && may_accept(&self.in_flight);
+            let may_read =
+                muted_until.is_none() && self.offsets_request.is_none() && may_accept(&self.in_flight);
             let unmuted = async {
                 match muted_until {
                     Some(until) => env.sleep_until(until).await,
@@ -416,7 +426,13 @@ impl<E: Env> Connection<E> {
                 }
             };
 
-            let Self { server, peer, frames, in_flight, .. } = &mut *self;
+            let Self { server, peer, frames, in_flight, offsets_request, .. } = &mut *self;
+            let memory_is_needed = async {
+                match offsets_request {
+                    Some(frame) => frame.share.release_requested().await,
+                    None => std::future::pending().await,
+                }
+            };
             let front_ready = poll_fn(|cx| {
                 advance(server, peer, in_flight, cx);
                 match in_flight.front() {
@@ -431,6 +447,11 @@ impl<E: Env> Connection<E> {
                 biased;
                 () = front_ready => {}
                 () = unmuted => last_active = env.now(),
+                // The client chooses how long a Fetch waits, and that must not delay others.
+                () = memory_is_needed => {
+                    let frame = self.offsets_request.take().expect("only a waiting request is asked for its memory");
+                    self.handle(Ok(*frame))?;
+                }
                 frame = async { if may_read { frames.next_frame().await } else { Err(frames.stalled().await) } } => {
                     let Some(frame) = frame.transpose() else { return Ok(()) };
                     last_active = env.now();
@@ -461,7 +482,11 @@ impl<E: Env> Connection<E> {
     }
 
     fn may_accept(&self) -> bool {
-        may_accept(&self.in_flight) && self.muted_until().is_none()
+        self.offsets_request.is_none() && may_accept(&self.in_flight) && self.muted_until().is_none()
+    }
+
+    fn has_pending_response(&self) -> bool {
+        self.in_flight.iter().any(|request| matches!(request.response, ResponseState::Later { .. }))
     }
 
     fn muted_until(&self) -> Option<Instant> {
@@ -479,9 +504,24 @@ impl<E: Env> Connection<E> {
         }
     }
 
+    /// Handles one request, or puts it off if it asks for offsets while earlier ones wait.
+    ///
+    /// Clients take a later response for the newer one, because Kafka handles one request at a time. After an end offset
+    /// before the records that it has just fetched, Kafka Streams stops processing a task.
+    fn accept(&mut self, frame: Result<Frame, FrameError>) -> Result<(), CloseReason> {
+        match frame {
+            Ok(frame) if asks_for_offsets(&frame) && self.has_pending_response() => {
+                assert!(self.offsets_request.is_none(), "no request is accepted while one waits");
+                self.offsets_request = Some(Box::new(frame));
+                Ok(())
+            }
+            frame => self.handle(frame),
+        }
+    }
+
     /// Handles one request until it has to wait. A request that closes the connection does so after all earlier responses
     /// are sent.
-    fn accept(&mut self, frame: Result<Frame, FrameError>) -> Result<(), CloseReason> {
+    fn handle(&mut self, frame: Result<Frame, FrameError>) -> Result<(), CloseReason> {
         let closes = |reason| (ResponseState::Close(reason), true);
         let mut timeline = None;
         let mut is_queued = false;
@@ -617,6 +657,11 @@ impl<E: Env> Connection<E> {
             };
         }
     }
+}
+
+fn asks_for_offsets(frame: &Frame) -> bool {
+    let key = frame.bytes.first_chunk().and_then(|key| ApiKey::from_i16(i16::from_be_bytes(*key)));
+    matches!(key, Some(ApiKey::ListOffsets | ApiKey::OffsetForLeaderEpoch))
 }
 
 /// Whether another request may be accepted.

@@ -11,6 +11,7 @@ mod groups;
 mod log_dirs;
 mod logs;
 mod memory;
+mod pipelining;
 mod request_shapes;
 mod security;
 mod share_groups;

@@ -14,6 +14,7 @@ use sim::{SimEnv, World};
 use wire::join_group_request::JoinGroupRequestProtocol;
 use wire::{DeleteGroupsRequest, FetchRequest, JoinGroupRequest, ProduceRequest, Records};
 
+use super::pipelining::list_end;
 use super::{HOST, TOPIC, client_of, config, create_flushed_topic, fetch, format, produce, start_with};
 
 /// Half of it is available to requests of the sizes used here.
@@ -90,6 +91,16 @@ fn a_waiting_fetch_does_not_block_other_clients() {
 }
 
 /// The group waits for more members for the whole initial rebalance delay.
+#[test]
+fn a_request_for_offsets_behind_a_fetch_does_not_block_other_clients() {
+    assert_others_are_not_blocked(async |connection, world| {
+        const PARTITION_BYTES: usize = 16;
+        drop(connection.send(&endless_fetch(1), 11).unwrap());
+        drop(connection.send(&list_end(3 * FRAME_BYTES / PARTITION_BYTES), 5).unwrap());
+        settle(world).await;
+    });
+}
+
 #[test]
 fn a_waiting_join_does_not_block_other_clients() {
     assert_others_are_not_blocked(async |connection, world| {
