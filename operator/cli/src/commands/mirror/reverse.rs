@@ -82,7 +82,8 @@ fn reverse(file: &ManifestFile, desired: Option<&str>, name: Option<&str>) -> Re
     if is_manifest && !back["source"]["bootstrapServers"].is_null() {
         return Err(format!(
             "link {old_name} reaches its source by bootstrapServers, and a link back writes only to a KafkaCluster. Reverse a \
-             copy of the link whose source is {{cluster: NAME}}, and apply the result beside that cluster; see \
+             copy of the link whose source is {{cluster: NAME}}, and apply the result beside that cluster, with the standby's \
+             bootstrapServers as its source if the standby runs in another Kubernetes cluster; see \
              docs/operations/disaster-recovery.md#1-create-the-link-back-and-promote-it"
         ));
     }
