@@ -283,8 +283,8 @@ impl Cluster {
         Some(list(OffsetSpec::Earliest).await?..list(OffsetSpec::Latest).await?)
     }
 
-    /// The highest high watermark that any broker reports now. A former leader that is cut off from the others still
-    /// answers with its last one, as in Kafka.
+    /// The highest high watermark that any broker reports now. A former leader behind a network partition still
+    /// responds with its last one, as in Kafka.
     pub async fn highest_end(&self, topic: &str, partition: i32) -> Option<i64> {
         let latest = ListOffsetsPartition { partition_index: partition, timestamp: -1, ..Default::default() };
         let request = ListOffsetsRequest {
