@@ -2,8 +2,8 @@ apiVersion: v2
 name: ottla
 description: Kafka for Kubernetes without the JVM. Installs the Ottla operator and the CRDs for KafkaCluster, KafkaExternalCluster, KafkaTopic, KafkaUser, KafkaGroup, KafkaSchema, KafkaMirrorLink, KafkaConnect and KafkaConnector resources.
 type: application
-version: 0.5.0
-appVersion: 0.5.0
+version: 0.6.0
+appVersion: 0.6.0
 kubeVersion: ">=1.31.0-0"
 keywords: [kafka, streaming, operator]
 annotations:

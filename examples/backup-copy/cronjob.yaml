@@ -26,7 +26,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           containers:
           - name: copy
-            image: ottla:0.5.0        # the image of your brokers
+            image: ottla:0.6.0        # the image of your brokers
             command: [ottla, backups, copy]
             args:
             - --url=s3://my-bucket/production

@@ -3,7 +3,7 @@
 #   docker compose up --wait
 services:
   kafka:
-    image: ottla-kafka:0.5.0
+    image: ottla-kafka:0.6.0
     ports: ["127.0.0.1:9092:9092"]
     volumes: ["data:/var/lib/kafka/data"]
     environment:

@@ -6,7 +6,7 @@ jobs:
     runs-on: ubuntu-24.04
     services:
       kafka:
-        image: registry.example.com/ottla-kafka:0.5.0
+        image: registry.example.com/ottla-kafka:0.6.0
         ports: ["9092:9092"]
         options: >-
           --health-cmd "kafka-broker-api-versions.sh --bootstrap-server localhost:9092"

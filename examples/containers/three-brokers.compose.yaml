@@ -5,7 +5,7 @@
 name: three-brokers
 
 x-broker: &broker
-  image: ottla-kafka:0.5.0
+  image: ottla-kafka:0.6.0
   healthcheck:
     test: /opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server localhost:19092
     interval: 2s

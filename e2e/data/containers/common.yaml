@@ -1,7 +1,7 @@
 # What the compose files here share. Together they use the variables that Apache Kafka documents for its image.
 services:
   node:
-    image: ottla-kafka:0.5.0
+    image: ottla-kafka:0.6.0
     environment:
       CLUSTER_ID: b3R0bGEtY29udGFpbmVycw
       KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER

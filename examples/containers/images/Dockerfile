@@ -1,7 +1,7 @@
 # The image that replaces apache/kafka: the minimal image's programs, with a shell and Kafka's paths and user.
 #
-#   docker build -t ottla-kafka:0.5.0 examples/containers/images
-ARG OTTLA_IMAGE=ottla:0.5.0
+#   docker build -t ottla-kafka:0.6.0 examples/containers/images
+ARG OTTLA_IMAGE=ottla:0.6.0
 ARG BASE_IMAGE=docker.io/library/debian:12-slim
 
 FROM ${OTTLA_IMAGE} AS ottla

@@ -1,6 +1,6 @@
 # The minimal image of `cargo dist`, for machines without Linux or Rust. In the repository's root:
 #
-#   docker build -t ottla:0.5.0 -f examples/containers/images/source.Dockerfile .
+#   docker build -t ottla:0.6.0 -f examples/containers/images/source.Dockerfile .
 ARG RUST_IMAGE=docker.io/library/rust:1.100-bookworm
 
 FROM ${RUST_IMAGE} AS build

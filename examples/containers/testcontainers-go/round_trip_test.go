@@ -15,7 +15,7 @@ func TestRoundTrip(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 
-	container, err := kafka.Run(ctx, "ottla-kafka:0.5.0", kafka.WithClusterID("test-cluster"))
+	container, err := kafka.Run(ctx, "ottla-kafka:0.6.0", kafka.WithClusterID("test-cluster"))
 	testcontainers.CleanupContainer(t, container)
 	if err != nil {
 		t.Fatal(err)

@@ -6,10 +6,10 @@ import { test } from "node:test";
 import { KafkaContainer } from "@testcontainers/kafka";
 import { Kafka } from "kafkajs";
 
-test("a round trip", () => roundTrip(new KafkaContainer("ottla-kafka:0.5.0")));
+test("a round trip", () => roundTrip(new KafkaContainer("ottla-kafka:0.6.0")));
 
 // The module takes the tag for Confluent's version, so first run:
-//   docker tag ottla-kafka:0.5.0 ottla-confluent:8.0.0
+//   docker tag ottla-kafka:0.6.0 ottla-confluent:8.0.0
 test("withKraft", () => roundTrip(new KafkaContainer("ottla-confluent:8.0.0").withKraft()));
 
 async function roundTrip(definition) {

@@ -7,13 +7,13 @@ from testcontainers.community.kafka import KafkaContainer
 
 
 def test_round_trip() -> None:
-    with KafkaContainer("ottla-kafka:0.5.0") as kafka:
+    with KafkaContainer("ottla-kafka:0.6.0") as kafka:
         round_trip(kafka.get_bootstrap_server())
 
 
 def test_with_kraft() -> None:
     # The module takes the tag for Confluent's version, so first run:
-    #   docker tag ottla-kafka:0.5.0 ottla-confluent:8.0.0
+    #   docker tag ottla-kafka:0.6.0 ottla-confluent:8.0.0
     with KafkaContainer("ottla-confluent:8.0.0").with_kraft() as kafka:
         round_trip(kafka.get_bootstrap_server())
 

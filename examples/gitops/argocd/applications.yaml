@@ -15,7 +15,7 @@ spec:
       valuesObject:
         image:
           repository: registry.example.com/ottla
-          tag: 0.5.0-3f9a1c0b7e52     # replace it with the tag that you pushed (docs/start/kubernetes.md)
+          tag: 0.6.0-3f9a1c0b7e52     # replace it with the tag that you pushed (docs/start/kubernetes.md)
   destination: {server: https://kubernetes.default.svc, namespace: ottla}
   syncPolicy:
     automated: {selfHeal: true}       # no pruning: a pruned CRD takes all its resources with it

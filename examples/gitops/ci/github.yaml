@@ -7,7 +7,7 @@ name: Kafka plan
 permissions:
   contents: read
 env:
-  OTTLA_URL: https://downloads.example.com/ottla-0.5.0-x86_64-linux.tar.gz    # the version of your operator
+  OTTLA_URL: https://downloads.example.com/ottla-0.6.0-x86_64-linux.tar.gz    # the version of your operator
 jobs:
   plan:
     runs-on: ubuntu-24.04             # has Kustomize and Helm

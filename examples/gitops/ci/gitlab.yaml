@@ -5,7 +5,7 @@ kafka-plan:
   rules:
   - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   variables:
-    OTTLA_URL: https://downloads.example.com/ottla-0.5.0-x86_64-linux.tar.gz    # the version of your operator
+    OTTLA_URL: https://downloads.example.com/ottla-0.6.0-x86_64-linux.tar.gz    # the version of your operator
     GIT_DEPTH: "0"
   before_script:
   - apk add --no-cache curl git helm kubectl

@@ -24,7 +24,7 @@ spec:
   values:
     image:
       repository: registry.example.com/ottla
-      tag: 0.5.0-3f9a1c0b7e52     # replace it with the tag that you pushed (docs/start/kubernetes.md)
+      tag: 0.6.0-3f9a1c0b7e52     # replace it with the tag that you pushed (docs/start/kubernetes.md)
 ---
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization

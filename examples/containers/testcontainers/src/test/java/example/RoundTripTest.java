@@ -16,7 +16,7 @@ import org.testcontainers.utility.DockerImageName;
 
 class RoundTripTest {
   private static final DockerImageName IMAGE =
-      DockerImageName.parse("ottla-kafka:0.5.0").asCompatibleSubstituteFor("apache/kafka");
+      DockerImageName.parse("ottla-kafka:0.6.0").asCompatibleSubstituteFor("apache/kafka");
 
   @Test
   void consumesWhatWasProduced() throws Exception {
