@@ -1,9 +1,9 @@
 //! DescribeResourceOwners and AlterResourceOwners: a map in which an operator records what owns each topic, user and
-//! subject. It is metadata so that each recovery point has the owners of its time. Brokers read it only for
-//! [suspensions](crate::suspensions).
+//! subject. It is metadata so that it outlives the resources, and each recovery point has the owners of its time. Brokers
+//! read it only for [suspensions](crate::suspensions).
 //!
-//! The map also has the config keys that a topic has inherited from a restore or a mirror link. Such an entry needs no
-//! bucket, because the target of a link may have none, and it is deleted with its topic.
+//! The map also has the config keys that a topic has inherited from a restore or a mirror link. Such an entry is deleted
+//! with its topic.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -17,7 +17,7 @@ use wire::{
 };
 
 use crate::restore::config_record;
-use crate::{Context, Decision, ENABLE_REMOTE_COMMAND, RESTORING, VersionedRecord, suspensions};
+use crate::{Context, Decision, RESTORING, VersionedRecord, suspensions};
 
 const PAGE_COUNT_MAX: usize = 1000;
 const COUNT_MAX: usize = 200_000;
@@ -53,12 +53,8 @@ pub fn decide_alter_resource_owners(
     let is_valid = |(key, owner): (&&str, &Option<&str>)| {
         key.contains('/') && key.len().max(owner.map_or(0, str::len)) <= TEXT_BYTES_MAX
     };
-    let needs_bucket = changes.keys().any(|key| !key.starts_with(INHERITED_CONFIGS_PREFIX));
-    mistakes::inject!(InheritedConfigsNeedABucket => let needs_bucket = true);
 
-    let message = if needs_bucket && !context.configs().is_tiering_enabled() {
-        format!("the cluster does not use a bucket yet; run: {ENABLE_REMOTE_COMMAND}")
-    } else if context.image.is_restoring() {
+    let message = if context.image.is_restoring() {
         RESTORING.to_owned()
     } else if changes.len() > PAGE_COUNT_MAX || all.len() + added_count > COUNT_MAX {
         format!("a request can change {PAGE_COUNT_MAX} resource owners, and a cluster can have {COUNT_MAX}")

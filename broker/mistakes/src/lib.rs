@@ -318,8 +318,6 @@ mistakes! {
         ProducerIdsAreGivenTwice
         /// The configs of a deleted topic survive and apply to a new topic of that name.
         ConfigsOutliveTheirTopic
-        /// A cluster without a bucket refuses to record which configs a topic has inherited from a mirror link.
-        InheritedConfigsNeedABucket
         /// A recreated topic starts with the records of the deleted one.
         NewTopicTakesAnOldLog
         /// A broker stays in the ELR after an unclean shutdown, although it may have lost records.

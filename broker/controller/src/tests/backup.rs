@@ -206,7 +206,7 @@ fn resource_owners_come_in_pages_and_an_unchanged_one_writes_nothing() {
 }
 
 #[test]
-fn inherited_configs_need_no_bucket_and_are_deleted_with_their_topic() {
+fn owners_need_no_bucket_and_inherited_configs_are_deleted_with_their_topic() {
     let mut world = World::with_broker();
     let topic_id = model::Uuid([7; 16]);
     let topic = wire::TopicRecord { name: "a".into(), topic_id };
@@ -217,13 +217,13 @@ fn inherited_configs_need_no_bucket_and_are_deleted_with_their_topic() {
         let decision = decide_alter_resource_owners(&world.context(), &AlterResourceOwnersRequest { owners });
         code(world.append(decision).error_code)
     };
-    assert_eq!(record("topic/a".into()), ErrorCode::InvalidRequest);
+    assert_eq!(record("topic/a".into()), ErrorCode::None);
     assert_eq!(record(format!("inherited-configs/{topic_id}")), ErrorCode::None);
-    assert_eq!(world.image.config(&ConfigResource::resource_owners()).len(), 1);
+    assert_eq!(world.image.config(&ConfigResource::resource_owners()).len(), 2);
 
     let records = crate::topic_restore::removal_records(&world.image, topic_id);
     world.append(Decision { records, response: () });
-    assert_eq!(world.image.config(&ConfigResource::resource_owners()).len(), 0);
+    assert_eq!(Vec::from_iter(world.image.config(&ConfigResource::resource_owners()).keys()), ["topic/a"]);
 }
 
 #[test]

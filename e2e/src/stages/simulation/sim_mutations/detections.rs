@@ -327,8 +327,6 @@ pub fn detecting_test(mistake: Mistake) -> Test {
             Controller.test("tests::alter_partition::a_reassignment_completes_when_its_replica_is_in_sync"),
         Mistake::ProducerIdsAreGivenTwice =>
             Controller.test("tests::lifecycle::producer_ids_never_repeat"),
-        Mistake::InheritedConfigsNeedABucket =>
-            Controller.test("tests::backup::inherited_configs_need_no_bucket_and_are_deleted_with_their_topic"),
         Mistake::ConfigsOutliveTheirTopic =>
             Image.test("tests::removing_a_topic_removes_its_configs"),
         Mistake::NewTopicTakesAnOldLog =>

@@ -61,7 +61,6 @@ const UNSEARCHED_MISTAKES: &[Mistake] = &[
     Mistake::HoldJudgesByNewestTimestamp,
     Mistake::HoldEndsByAgeAtRestore,
     Mistake::HeadIsNotRebuilt,
-    Mistake::InheritedConfigsNeedABucket,
     Mistake::RestoredUsersAreNotSuspended,
     Mistake::ShutdownWritesNoPoint,
     Mistake::AnyRestartedReplicaProvesFsync,
