@@ -182,6 +182,11 @@ fn is_portable(ConfigRecord { resource_type, resource_name, name, .. }: &ConfigR
             !is_local && (resource_name.is_empty() || may_be_cluster_wide(name))
         }
         _ if name.contains('/') => true,
-        _ => !name.ends_with(".replication.throttled.replicas") && name != wire::MIRROR_CUTS_CONFIG,
+        _ => is_portable_topic_config(name),
     }
+}
+
+/// Whether a topic config still means something for a restored topic, whose replicas and logs are new.
+pub(crate) fn is_portable_topic_config(name: &str) -> bool {
+    !name.ends_with(".replication.throttled.replicas") && name != wire::MIRROR_CUTS_CONFIG
 }

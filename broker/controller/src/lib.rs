@@ -24,6 +24,7 @@ mod elections;
 mod eligible_leaders;
 mod features;
 mod heartbeats;
+mod last_uploads;
 mod leader_zone;
 mod loggers;
 mod mirror;
@@ -80,7 +81,7 @@ pub use producer_ids::{PRODUCER_ID_BLOCK_LEN, decide_allocate_producer_ids};
 pub use reassignments::{decide_alter_partition_reassignments, list_partition_reassignments};
 pub use receiving_node::{ConfigChange, ReceivingNode, local_alter_config_result};
 pub use resource_owners::{decide_alter_resource_owners, describe_resource_owners};
-pub use restore::{RESTORING, decide_alter_backup_state, restore_bootstrap_records};
+pub use restore::{RESTORING, VALUE_BYTES_MAX, decide_alter_backup_state, restore_bootstrap_records};
 pub use scram::{
     decide_alter_scram_credentials, describe_scram_credentials, failed_scram_alteration,
     failed_scram_description,

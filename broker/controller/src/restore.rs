@@ -19,7 +19,8 @@ use crate::{ApiError, Context, Decision, IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE,
 /// Why a request must wait.
 pub const RESTORING: &str = "the cluster is being restored from its backup; retry when `ottla backups status` shows that it is complete";
 
-pub(crate) const VALUE_BYTES_MAX: usize = 2000;
+/// The most bytes of a key of the backup's state together with its value.
+pub const VALUE_BYTES_MAX: usize = 2000;
 
 pub(crate) fn config_record(resource: ConfigResource, name: &str, value: Option<&str>) -> VersionedRecord {
     let resource_type = resource.kind.id();
@@ -136,6 +137,9 @@ fn value_record(
 
     // With a second identity, the cluster would lose its bucket.
     if is_identity && image.backup_text(key).is_some() {
+        return Ok(None);
+    }
+    if crate::last_uploads::is_too_late(image, key, value) {
         return Ok(None);
     }
 

@@ -379,6 +379,7 @@ pub fn decide_delete_topics(
 
         let verdict = policies.deletion(&topic.name);
         if verdict.is_ok() {
+            records.extend(crate::last_uploads::deletion_records(context, topic));
             records.extend(crate::topic_restore::removal_records(context.image, topic.id));
         }
         respond(Some(&topic.name), topic.id, verdict);

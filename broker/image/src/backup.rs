@@ -74,6 +74,8 @@ pub enum BackupKey {
     OwnerHasReplied,
     /// A pinned point that has failed its verification, and where.
     DamagedPin,
+    /// A random number. A coordinator that reads the one that it has written has all earlier metadata.
+    Barrier,
     /// The [`RestorePhase`] of a cluster that was created by a restore.
     RestorePhase,
     /// The recovery point of that restore.
@@ -132,6 +134,7 @@ impl BackupKey {
             Self::Clock => "backup/clock",
             Self::OwnerHasReplied => "backup/owner-replied",
             Self::DamagedPin => "backup/damaged-pin",
+            Self::Barrier => "backup/barrier",
             Self::RestorePhase => "restore/phase",
             Self::RestorePoint => "restore/point",
             Self::RestorePointTime => "restore/time",
@@ -221,9 +224,14 @@ impl MetadataImage {
 
     /// The keys of the backup's state that have a prefix, without it, and their values.
     pub fn backup_entries(&self, prefix: &'static str) -> impl Iterator<Item = (&str, &str)> {
-        let entries =
-            self.configs.get(&ConfigResource::backup_state()).into_iter().flat_map(|state| state.iter());
-        entries.filter_map(move |(key, value)| Some((key.strip_prefix(prefix)?, value.as_str())))
+        self.backup_entries_from(prefix.to_owned())
+    }
+
+    /// Like [`MetadataImage::backup_entries`], for any prefix.
+    pub(crate) fn backup_entries_from(&self, prefix: String) -> impl Iterator<Item = (&str, &str)> {
+        let state = self.configs.get(&ConfigResource::backup_state());
+        let entries = state.map(|state| state.range(prefix.clone()..)).into_iter().flatten();
+        entries.map_while(move |(key, value)| Some((key.strip_prefix(&prefix)?, value.as_str())))
     }
 
     /// `None` unless the cluster was created by a restore.

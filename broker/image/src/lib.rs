@@ -10,6 +10,7 @@ mod apply;
 mod backup;
 mod cluster;
 mod configs;
+mod deleted_topic;
 mod delta;
 mod image;
 mod mirror;
@@ -26,6 +27,7 @@ pub use backup::{
 };
 pub use cluster::{BrokerRegistration, ClusterImage, ControllerRegistration, Endpoint, FeatureRange};
 pub use configs::{ClientQuotaEntity, ConfigResource, ConfigResourceType};
+pub use deleted_topic::{DeletedTopic, LastOffset, LastUpload, TransactionResult};
 pub use delta::{MetadataDelta, TopicChange, TopicDelta};
 pub use image::{FeaturesImage, MetadataImage, Unapplied};
 pub use mirror::{MirrorMark, MirrorTruncation};

@@ -6,9 +6,11 @@
 mod cluster_restore;
 mod cut;
 mod cut_step;
+mod deleted_topics;
 mod erasure;
 mod expiry;
 mod last_point;
+mod last_upload;
 mod leader;
 mod listing;
 mod manage;
@@ -113,6 +115,7 @@ impl<E: Env> Backup<E> {
             );
         }
         self.node.spawn("backup-identity", Arc::clone(self).create_identity());
+        self.node.spawn("last-uploads", Arc::clone(self).last_upload_loop());
         self.node.spawn("backup", Arc::clone(self).run());
     }
 
@@ -190,7 +193,7 @@ impl<E: Env> Backup<E> {
         futures::future::join5(
             self.expiry_loop(),
             self.erasure_loop(),
-            self.topic_restore_loop(),
+            futures::future::join(self.deleted_topic_loop(), self.topic_restore_loop()),
             self.retention_hold_loop(),
             self.take_over_after_drill(),
         )

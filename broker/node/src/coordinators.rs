@@ -20,6 +20,7 @@
 
 mod batcher;
 mod brokers;
+mod deleted_topics;
 mod groups;
 mod lag;
 mod markers;
@@ -60,10 +61,11 @@ pub(crate) struct Coordinators<E: Env> {
 impl<E: Env> Coordinators<E> {
     pub(crate) fn new(replicas: &Arc<ReplicaManager<E>>, controller: &Arc<ControllerChannel<E>>) -> Self {
         let producer_ids = Arc::new(ProducerIds::new(&replicas.node, controller));
+        let deleted_topics = deleted_topics::DeletedTopics::new(replicas, controller);
         Self {
-            groups: Groups::new(replicas, ShareStore::new(replicas, controller)),
+            groups: Groups::new(replicas, ShareStore::new(replicas, controller), &deleted_topics),
             lag: LagReader::new(replicas),
-            transactions: Transactions::new(replicas, &producer_ids),
+            transactions: Transactions::new(replicas, &producer_ids, &deleted_topics),
             producer_ids,
         }
     }

@@ -13,7 +13,7 @@
 //! - *Retention* deletes old segments, the *cleaner* compacts logs, and the *scrub* reads old
 //!   segments to find corruption.
 //! - A log is *retired* when nothing may use it any more. Its directory is then renamed, and
-//!   deleted later.
+//!   deleted later. That of a deleted topic is *kept* until the backup has its last records.
 //! - A *stray* is a log on disk that the metadata does not assign to this node. It is renamed and
 //!   normally kept, because it may have the only copy of its records.
 //! - A log is *stalled* while a disk call under its lock does not return. Work on many logs skips a
@@ -32,6 +32,7 @@ mod file_check;
 mod flush_rules;
 mod flusher;
 mod housekeeping;
+mod kept;
 mod open;
 mod producers;
 mod relocation;
@@ -55,6 +56,7 @@ use storage::{FileCache, Log, LogAccess, ProducerPool};
 use crate::context::NodeContext;
 use crate::raft::MetadataCache;
 use flusher::Flusher;
+use kept::KeptLogs;
 use table::LogTable;
 use unopened::Unopened;
 
@@ -62,6 +64,7 @@ pub(crate) use changes::{ChangeEntry, ChangedLogs, Visits};
 pub(crate) use directories::{Directory, LogDirs, LogPlacement, lock_directories};
 pub(crate) use failure::{CorruptSegment, DiskFailures};
 pub(crate) use flush_rules::TOPICS_WITH_FLUSH_RULES;
+pub(crate) use kept::KeptLog;
 pub(crate) use open::{Opening, create_files, create_files_with};
 pub(crate) use remove::Retired;
 pub(crate) use shutdown_state::ShutdownState;
@@ -95,6 +98,7 @@ pub(crate) struct LogManager<E: Env, P> {
     pub(crate) table: LogTable<P>,
     pub(crate) changed: Arc<ChangedLogs>,
     pub(crate) unopened: Unopened,
+    pub(crate) kept: KeptLogs,
     pub(crate) failures: Arc<DiskFailures<E>>,
     files: Arc<FileCache<E>>,
     flusher: Flusher<P>,
@@ -126,6 +130,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             table: Default::default(),
             changed: Default::default(),
             unopened: Default::default(),
+            kept: Default::default(),
             failures,
             files,
             flusher,

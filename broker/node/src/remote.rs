@@ -56,13 +56,13 @@ use store::Store;
 use upload::{UploadState, Uploads};
 
 pub(crate) use self::restore::{Adoption, LogExtent, Recovery, Tail, topic_restore_end};
-pub(crate) use collect::{PointParts, Remainder, RemainderState};
+pub(crate) use collect::{PointParts, Remainder, RemainderState, is_erased_after};
 pub use ownership::RemoteStatus;
 pub(crate) use ownership::{QueryPatience, takeover_advice};
 pub(crate) use read::{RemoteRead, TimeQuery, restore_end, restore_points};
 pub use remote::{RemoteError, RemoteErrorKind};
 pub use status::RemoteView;
-pub(crate) use upload::{SaveRequest, SavedHead};
+pub(crate) use upload::{LastPass, SaveRequest, SavedHead};
 
 /// What this layer needs of a partition.
 pub(crate) trait RemoteOwner<E: Env>: LogOwner<E> {

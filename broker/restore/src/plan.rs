@@ -174,7 +174,8 @@ impl Planner<'_> {
 
             // Only their records show that partitions of a later point existed at the restore's time.
             let base_count = timeline.base.topics.get(&saved.id).map_or(0, |topic| topic.partitions.len());
-            if partitions[base_count..].iter().all(|it| it.offsets.end.0 == 0 && it.corruption.is_none()) {
+            let is_empty = |it: &PartitionPlan| it.offsets.end.0 == 0 && it.corruption.is_none();
+            if timeline.as_deleted(saved.id).is_none() && partitions[base_count..].iter().all(is_empty) {
                 partitions.truncate(base_count);
             }
             if !partitions.is_empty() {

@@ -83,6 +83,13 @@ impl Timeline {
         };
         if let Some((live, limit)) = live.zip(live_limit) {
             head = reader.continue_with(&folder, &head, live, limit, generation).await?;
+
+            // The last leader has replaced the copy of a topic that was compacted at the point already. That copy is the
+            // topic's final state, which has the newest value of every key.
+            let is_recopied = head.was_compacted && head.end() < live.end() && live.log_start <= head.end();
+            if is_recopied && !is_taken_over && live.end() <= limit && self.as_deleted(topic.id).is_some() {
+                head = live.clone();
+            }
         }
 
         let mut log = RestoredLog::whole(folder, head);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use controller::config::{EffectiveConfig, NodeConfigs, topic_settings};
-use image::{ConfigResource, MetadataImage};
+use image::{ConfigResource, DeletedTopic, MetadataImage};
 use model::{NodeId, Uuid};
 use remote::{RecoveryPoint, RemoteErrorKind, SavedRecord, Section, keys};
 use wire::MetadataRecord;
@@ -42,6 +42,11 @@ impl SavedConfigs {
             }
         }
         Ok(Self(image))
+    }
+
+    /// Gives a deleted topic the configs that it had last, in place of the point's.
+    pub fn set_topic(&mut self, deleted: &DeletedTopic) {
+        self.0.configs.insert(ConfigResource::topic(&*deleted.name), deleted.configs.clone().into());
     }
 
     /// What was in effect for a topic, as far as it concerns retention.

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use model::{Offset, TimestampMs, Uuid};
+use image::DeletedTopic;
+use model::{LeaderEpoch, Offset, TimestampMs, Uuid};
 use remote::{
     PointChoice, PointContent, PointCut, PointPartition, PointTopic, RecoveryPoint, RemoteError, SavedLog,
     keys,
@@ -29,6 +30,8 @@ pub struct Timeline {
     pub until: Option<TimestampMs>,
     /// With that time: the points after the base, up to the first one that was begun after it.
     pub later: Vec<SavedPoint>,
+    /// A deleted topic whose restore goes beyond the points. It may have partitions that none of them has.
+    pub deleted: Option<DeletedTopic>,
     /// The wall clock when the points were read.
     read_at: TimestampMs,
 }
@@ -110,6 +113,7 @@ impl Timeline {
             base,
             until,
             later: points,
+            deleted: None,
             read_at: reader.store.now(),
         })
     }
@@ -140,15 +144,40 @@ impl Timeline {
         self.points().find(|saved| saved.topics.contains_key(&id))
     }
 
-    /// A topic as the base has it. A partition that only a later point has counts as empty there.
+    /// A topic as the base has it. A partition that only a later point or the deleted topic has counts as empty there.
     pub fn topic(&self, id: Uuid) -> Option<PointTopic> {
         let mut topic = self.base.topics.get(&id).cloned();
         for later in self.later.iter().filter_map(|saved| saved.topics.get(&id)) {
             let topic = topic.get_or_insert_with(|| PointTopic { partitions: Vec::new(), ..later.clone() });
             let known_count = topic.partitions.len();
-            topic.partitions.extend(later.partitions.iter().skip(known_count).map(before_its_creation));
+            let added = later.partitions.iter().skip(known_count);
+            topic.partitions.extend(added.map(|partition| before_its_creation(partition.epoch)));
         }
-        topic
+
+        let Some(deleted) = self.deleted.as_ref().filter(|deleted| deleted.id == id) else { return topic };
+        let mut at_deletion = PointTopic {
+            name: deleted.name.clone(),
+            id,
+            replication_factor: deleted.replication_factor,
+            is_tiered: deleted.is_tiered,
+            partitions: Vec::new(),
+        };
+        if let Some(saved) = topic {
+            if self.until.is_some() {
+                at_deletion = saved;
+            } else {
+                at_deletion.partitions = saved.partitions;
+            }
+        }
+
+        let partition_count = at_deletion.partitions.len().max(deleted.partition_count as usize);
+        at_deletion.partitions.resize(partition_count, before_its_creation(LeaderEpoch(0)));
+        Some(at_deletion)
+    }
+
+    /// The deleted topic with this id, if it is restored as it was at its deletion, and not as at an earlier time.
+    pub fn as_deleted(&self, id: Uuid) -> Option<&DeletedTopic> {
+        self.deleted.as_ref().filter(|deleted| deleted.id == id && self.until.is_none())
     }
 
     /// The topics of all points, by name. One that was recreated follows its predecessor.
@@ -181,7 +210,7 @@ impl SavedPoint {
     }
 }
 
-fn before_its_creation(later: &PointPartition) -> PointPartition {
+fn before_its_creation(epoch: LeaderEpoch) -> PointPartition {
     let empty = SavedLog { start: Offset(0), fingerprint: 0, manifest: None };
-    PointPartition { end: Offset(0), epoch: later.epoch, content: PointContent::Saved(empty) }
+    PointPartition { end: Offset(0), epoch, content: PointContent::Saved(empty) }
 }

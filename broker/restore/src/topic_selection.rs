@@ -2,16 +2,21 @@
 //!
 //! A producer often recreates a deleted topic, so the newest one may be just the one that nobody wants. Without an id or a
 //! point it is chosen only if it has no predecessor, or if a restore has created it, which has settled that question.
+//!
+//! A topic that was deleted before its first point counts too, if it had records. The cluster's metadata describes it.
 
 use futures::{FutureExt, Stream, StreamExt, TryStreamExt};
-use model::Uuid;
-use remote::{PointChoice, PointTopic, RecoveryPoint, RemoteError};
+use image::DeletedTopic;
+use model::{TimestampMs, Uuid};
+use remote::{PointChoice, PointTopic, RecoveryPoint, RemoteError, keys};
 
 use crate::{Moment, Problem, Reader, RestoreEnd, SavedConfigs, Timeline, listed, reasons};
 
 const CONCURRENT_POINTS: usize = 16;
 /// How many points are searched for other topics with a name, at even distances. A day has fewer at the default interval.
 const SEARCHED_POINT_COUNT_MAX: usize = 400;
+const NOT_INTO_LIVE_CLUSTER: &str =
+    "it cannot restore a topic into a live cluster; restore a new cluster from it";
 
 /// A user's choice of one topic.
 pub struct TopicSelection {
@@ -25,6 +30,22 @@ pub struct TopicSelection {
     pub is_exact: bool,
     /// The id of the cluster that restores it, which owns the bucket.
     pub cluster_id: String,
+    /// The topics with that name which this cluster has deleted lately, in that order. Their last uploads have ended.
+    pub deleted: Vec<DeletedTopic>,
+}
+
+/// What the newest state of a name is.
+enum Newest<'a> {
+    /// The topic in the point with this name.
+    InPoint(String),
+    /// A topic that no point has.
+    Unsaved(&'a DeletedTopic),
+}
+
+/// A deleted topic that no point has, and that had records.
+struct Unsaved<'a> {
+    topic: &'a DeletedTopic,
+    record_count: i64,
 }
 
 /// A topic in one point.
@@ -35,12 +56,22 @@ struct Sighting {
 }
 
 impl TopicSelection {
+    /// Whether the restore may take what a deleted topic has uploaded after the points.
+    pub fn may_pass_points(&self) -> bool {
+        !self.is_exact && matches!(self.moment, Moment::Point(PointChoice::Latest) | Moment::Time(_))
+    }
+
     /// The points and the topic to restore.
     pub async fn find(&self, reader: Reader<'_>) -> Result<(Timeline, PointTopic), Problem> {
         let moment = match &self.moment {
-            Moment::Point(PointChoice::Latest) => {
-                Moment::Point(PointChoice::Named(self.newest_point(reader).await?))
-            }
+            Moment::Point(PointChoice::Latest) => match self.newest(reader).await? {
+                Newest::InPoint(name) => Moment::Point(PointChoice::Named(name)),
+                Newest::Unsaved(deleted) => {
+                    // The base gives it no records, but the broker defaults and the generation.
+                    let timeline = Timeline::choose(reader, &self.moment, &|_| false).await?;
+                    return with_deleted(timeline, deleted);
+                }
+            },
             moment => moment.clone(),
         };
         let selects = |topic: &PointTopic| topic.name == self.name && self.id.is_none_or(|id| id == topic.id);
@@ -48,9 +79,7 @@ impl TopicSelection {
         if let Some(continued) = self.points_in_place_of(reader, &timeline).await? {
             timeline = Timeline::choose_among(reader, &continued, &moment, &selects).await?;
         }
-        timeline.require_immutable(
-            "it cannot restore a topic into a live cluster; restore a new cluster from it",
-        )?;
+        timeline.require_immutable(NOT_INTO_LIVE_CLUSTER)?;
 
         let mut topics = timeline.topics();
         if topics.len() > 1 {
@@ -58,12 +87,31 @@ impl TopicSelection {
                 let saved = timeline.first_with(topic.id)?;
                 Some(Sighting::new(saved.point.clone(), &saved.topics[&topic.id]))
             });
-            return Err(self.ambiguous(&Vec::from_iter(sightings)));
+            return Err(self.ambiguous(&[], &Vec::from_iter(sightings)));
         }
+        let Some(topic) = topics.pop() else { return self.find_between_points(reader, timeline).await };
 
-        match topics.pop() {
-            Some(topic) => Ok((timeline, topic)),
-            None => Err(self.not_found(&format!("recovery point {} has no", timeline.base.point.name))),
+        let passes_points = self.end(&timeline, topic.id, /* is_deleted */ true) != RestoreEnd::AtPoint;
+        match self.deleted.iter().find(|deleted| deleted.id == topic.id) {
+            Some(deleted) if passes_points => with_deleted(timeline, deleted),
+            _ => Ok((timeline, topic)),
+        }
+    }
+
+    /// Finds a topic that the timeline's points lack, because it was created and deleted between them.
+    async fn find_between_points(
+        &self,
+        reader: Reader<'_>,
+        timeline: Timeline,
+    ) -> Result<(Timeline, PointTopic), Problem> {
+        let end = timeline.later.last().map(|next| next.point.finished());
+        let is_between = |deleted: &DeletedTopic| deleted.time >= timeline.until && deleted.time <= end;
+
+        let unsaved = self.unsaved(reader, is_between).await?;
+        match unsaved.as_slice() {
+            [] => Err(self.not_found(&format!("recovery point {} has no", timeline.base.point.name))),
+            [only] => with_deleted(timeline, only.topic),
+            several => Err(self.ambiguous(several, &[])),
         }
     }
 
@@ -105,11 +153,53 @@ impl TopicSelection {
         Ok(has_topic.then_some(continued))
     }
 
-    async fn newest_point(&self, reader: Reader<'_>) -> Result<String, Problem> {
-        let mut names = reader.point_names().await?;
-        let Some(mut newest) = self.newest_sighting(reader, &names).await? else {
+    async fn newest(&self, reader: Reader<'_>) -> Result<Newest<'_>, Problem> {
+        let mut saved = self.saved(reader).await?;
+        let unsaved = self.unsaved(reader, |deleted| saved.iter().all(|it| it.id != deleted.id)).await?;
+
+        // Two topics never have the name at once, so one that a point has after a deletion is the later one.
+        let saved_time = saved.first().map(|newest| newest.point.time);
+        if let Some(newest) = unsaved.first().filter(|newest| newest.topic.time >= saved_time) {
+            if newest.topic.is_restored || unsaved.len() + saved.len() == 1 {
+                return Ok(Newest::Unsaved(newest.topic));
+            }
+        } else if let Some(newest) = saved.first() {
+            let is_only = unsaved.is_empty() && saved.iter().all(|it| it.id == newest.id);
+            if is_only || is_restored(reader, &saved).await? {
+                return Ok(Newest::InPoint(newest.point.name.clone()));
+            }
+        } else {
             return Err(self.not_found(&format!("no recovery point in {} has a", reader.url())));
-        };
+        }
+
+        saved.dedup_by_key(|sighting| sighting.id);
+        Err(self.ambiguous(&unsaved, &saved))
+    }
+
+    /// The deleted topics that the request and `is_wanted` select, and that had records, the newest first.
+    async fn unsaved(
+        &self,
+        reader: Reader<'_>,
+        is_wanted: impl Fn(&DeletedTopic) -> bool,
+    ) -> Result<Vec<Unsaved<'_>>, RemoteError> {
+        let mut unsaved = Vec::new();
+        for topic in self.deleted.iter().rev() {
+            if !self.may_pass_points() || self.id.is_some_and(|id| id != topic.id) || !is_wanted(topic) {
+                continue;
+            }
+
+            let record_count = uploaded_record_count(reader, topic).await?;
+            if record_count > 0 {
+                unsaved.push(Unsaved { topic, record_count });
+            }
+        }
+        Ok(unsaved)
+    }
+
+    /// The selected topic in its newest point and, unless an id selects it, the topics with its name in earlier ones.
+    async fn saved(&self, reader: Reader<'_>) -> Result<Vec<Sighting>, RemoteError> {
+        let mut names = reader.point_names().await?;
+        let Some(mut newest) = self.newest_sighting(reader, &names).await? else { return Ok(Vec::new()) };
 
         // A cluster from which the bucket was taken back may have had an earlier state of a topic that is deleted here.
         if newest.point.cluster_id != self.cluster_id {
@@ -120,20 +210,12 @@ impl TopicSelection {
             }
         }
 
-        let name = newest.point.name.clone();
-        if self.id.is_some() {
-            return Ok(name);
-        }
-
-        names.retain(|older| *older < name);
+        names.retain(|older| *older < newest.point.name);
         let mut all = vec![newest];
-        all.extend(sample(reader, names, &self.name).await?);
-        if all.iter().all(|it| it.id == all[0].id) || is_restored(reader, &all).await? {
-            return Ok(name);
+        if self.id.is_none() {
+            all.extend(sample(reader, names, &self.name).await?);
         }
-
-        all.dedup_by_key(|sighting| sighting.id);
-        Err(self.ambiguous(&all))
+        Ok(all)
     }
 
     async fn newest_sighting(
@@ -160,13 +242,14 @@ impl TopicSelection {
         Problem::new(reasons::NOT_FOUND, detail)
     }
 
-    fn ambiguous(&self, sightings: &[Sighting]) -> Problem {
-        let described = Vec::from_iter(sightings.iter().map(Sighting::description));
+    fn ambiguous(&self, unsaved: &[Unsaved<'_>], sightings: &[Sighting]) -> Problem {
+        let mut described = Vec::from_iter(unsaved.iter().map(Unsaved::description));
+        described.extend(sightings.iter().map(Sighting::description));
         let detail = format!(
             "topic {} was recreated, so the backup has {} topics with that name: {}; choose one with --topic-id or \
              spec.restore.topicId",
             self.name,
-            sightings.len(),
+            described.len(),
             listed(&described)
         );
         Problem::new(reasons::AMBIGUOUS_TOPIC, detail)
@@ -175,13 +258,25 @@ impl TopicSelection {
 
 impl Timeline {
     /// Refuses to restore the topic `name` if newer points have the result of an earlier restore under that name, unless its
-    /// id is `accepted`.
+    /// id is `accepted`. The `deleted` topics with that name count too, because no point may have the last of them.
     pub async fn refuse_superseded_topic(
         &self,
         reader: Reader<'_>,
         name: &str,
+        deleted: &[DeletedTopic],
         accepted: [Uuid; 2],
     ) -> Result<(), Problem> {
+        let is_later = |topic: &&DeletedTopic| topic.time.is_none_or(|time| time > self.base.point.time);
+        for topic in deleted.iter().rev().filter(is_later) {
+            if accepted.contains(&topic.id) {
+                return Ok(());
+            }
+            if topic.is_restored {
+                let record_count = uploaded_record_count(reader, topic).await?;
+                return Err(superseded(name, topic.id, &Unsaved { topic, record_count }.description()));
+            }
+        }
+
         let mut names = reader.point_names().await?;
         names.retain(|later| *later > self.base.point.name);
 
@@ -192,14 +287,7 @@ impl Timeline {
                 break;
             }
             if is_restored(reader, sightings).await? {
-                let detail = format!(
-                    "topic {name} was restored before, and the backup has a newer state of it than this restore chooses: {}. \
-                     To get that, set spec.restore to {{topicId: \"{id}\"}}; to confirm the older state, set \
-                     spec.restore.supersedes to \"{id}\"",
-                    newest.description(),
-                    id = newest.id
-                );
-                return Err(Problem::new(reasons::SUPERSEDED, detail));
+                return Err(superseded(name, newest.id, &newest.description()));
             }
         }
         Ok(())
@@ -214,6 +302,13 @@ impl Sighting {
 
     fn description(&self) -> String {
         format!("{} ({} offsets at {})", self.id, self.record_count, self.point.time.utc_text())
+    }
+}
+
+impl Unsaved<'_> {
+    fn description(&self) -> String {
+        let time = self.topic.time.map_or_else(|| "its deletion".to_owned(), TimestampMs::utc_text);
+        format!("{} ({} offsets at {time})", self.topic.id, self.record_count)
     }
 }
 
@@ -249,6 +344,38 @@ impl Reader<'_> {
         history.reverse();
         Ok(history)
     }
+}
+
+/// The refusal of a state that is older than that of the restored topic with this `id`.
+fn superseded(name: &str, id: Uuid, description: &str) -> Problem {
+    let detail = format!(
+        "topic {name} was restored before, and the backup has a newer state of it than this restore chooses: {description}. \
+         To get that, set spec.restore to {{topicId: \"{id}\"}}; to confirm the older state, set spec.restore.supersedes to \
+         \"{id}\""
+    );
+    Problem::new(reasons::SUPERSEDED, detail)
+}
+
+/// The timeline that goes on to the deletion of a topic, and the topic as it has it.
+fn with_deleted(mut timeline: Timeline, deleted: &DeletedTopic) -> Result<(Timeline, PointTopic), Problem> {
+    timeline.require_immutable(NOT_INTO_LIVE_CLUSTER)?;
+    timeline.deleted = Some(deleted.clone());
+
+    let topic = timeline.topic(deleted.id).expect("a timeline has its deleted topic");
+    Ok((timeline, topic))
+}
+
+/// How many offsets the heads of a deleted topic have.
+async fn uploaded_record_count(reader: Reader<'_>, topic: &DeletedTopic) -> Result<i64, RemoteError> {
+    let id = topic.id;
+    let read = move |index| async move { reader.live_head(&keys::partition(id, index)).await }.boxed();
+    let mut heads = futures::stream::iter(0..topic.partition_count).map(read).buffered(CONCURRENT_POINTS);
+
+    let mut count = 0_i64;
+    while let Some(head) = heads.try_next().await? {
+        count = count.saturating_add(head.map_or(0, |head| head.end().0 - head.log_start.0));
+    }
+    Ok(count)
 }
 
 /// Whether a restore has created the topic of the first sighting. A cluster that was itself restored since has forgotten

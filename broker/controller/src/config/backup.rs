@@ -26,7 +26,12 @@ impl NodeConfigs<'_> {
 
     /// Whether the backup has this topic's records. No point may have a part of a topic that is being restored.
     pub fn is_backed_up(&self, topic: &str) -> bool {
-        if !self.has_backup() || model::is_internal_topic(topic) || self.image.is_hidden_name(topic) {
+        self.backs_up_name(topic) && !self.image.is_hidden_name(topic)
+    }
+
+    /// Whether the backup takes the topics with this name, including one that was deleted.
+    pub fn backs_up_name(&self, topic: &str) -> bool {
+        if !self.has_backup() || model::is_internal_topic(topic) {
             return false;
         }
         !self.backup_exclusions().iter().any(|pattern| matches_pattern(topic, pattern))

@@ -165,7 +165,7 @@ fn changes_of(key: &ConfigKey) -> Vec<String> {
 }
 
 /// Changes every key for a protected tiered topic. `losses` must name exactly the changes after which the brokers' own
-/// settings keep less, and the policy must refuse exactly the deletions among them.
+/// settings keep less, and the policy must refuse exactly those.
 #[test]
 fn every_key_is_judged_by_what_the_topic_keeps() {
     let world = &mut with_bucket(2);
@@ -197,12 +197,16 @@ fn every_key_is_judged_by_what_the_topic_keeps() {
             let found = losses(|key| value(old, key), |key| value(new, key));
             let is_untiered = !new.is_tiered("a");
             let is_shorter = new.retention("a").longest(old.retention("a")) != new.retention("a");
-            assert_eq!(found.iter().any(|loss| loss.is_deletion()), is_untiered, "{resource} {text}");
-            assert_eq!(found.iter().any(|loss| !loss.is_deletion()), is_shorter, "{resource} {text}");
+            assert_eq!(found.contains(&Loss::Untiering), is_untiered, "{resource} {text}");
+            assert_eq!(found.iter().any(|loss| *loss != Loss::Untiering), is_shorter, "{resource} {text}");
             causes.extend(found);
 
             world.image = protected.clone();
-            assert_eq!(change(world, resource, &text).is_err(), is_untiered, "{resource} {text}");
+            assert_eq!(
+                change(world, resource, &text).is_err(),
+                is_untiered || is_shorter,
+                "{resource} {text}"
+            );
         }
     }
     assert_eq!(Vec::from_iter(causes), [Loss::RetentionTime, Loss::RetentionSize, Loss::Untiering]);

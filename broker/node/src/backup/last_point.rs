@@ -52,6 +52,10 @@ pub(crate) async fn await_last_point<E: Env>(
             let point = metadata.image().backup_value::<String>(BackupKey::Point);
             tracing::info!(point, "the last recovery point before the shutdown is written");
         }
+        // No point has the last records of a topic that was just deleted.
+        if is_requested && let Some(backup) = backup {
+            backup.wait_until(|| backup.own_last_uploads(&metadata.image()).is_empty()).await;
+        }
     };
 
     if env::timeout(&node.env, WAIT_MAX, wait).await.is_none() {

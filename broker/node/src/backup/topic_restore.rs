@@ -36,6 +36,8 @@ pub(super) struct TopicRestores {
     reports: Mutex<BTreeMap<Uuid, TopicReport>>,
     /// Held while a restore checks the disk space and claims it.
     space_turn: tokio::sync::Mutex<()>,
+    /// Held while a request writes [`image::BackupKey::Barrier`] and waits to read it.
+    pub(super) barrier_turn: tokio::sync::Mutex<()>,
     /// Notified when a restore has been created.
     has_new: tokio::sync::Notify,
 }

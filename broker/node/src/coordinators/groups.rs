@@ -20,6 +20,7 @@ use model::{ErrorCode, Instant, Offset, PartitionIndex, ProducerId, Uuid};
 use wire::{DecodeError, EncodeError};
 
 use super::ShareStore;
+use super::deleted_topics::DeletedTopics;
 use super::runtime::{CoordinatorRuntime, EncodedRecord, Shard, StateMachine, WriteError};
 use crate::context::NodeContext;
 use crate::raft::{Applying, MetadataCache};
@@ -38,6 +39,7 @@ pub(crate) struct Groups<E: Env> {
     metadata: Arc<MetadataCache>,
     pub(super) runtime: Arc<CoordinatorRuntime<E, GroupCoordinator>>,
     pub(crate) store: Arc<ShareStore<E>>,
+    deleted_topics: Arc<DeletedTopics<E>>,
     /// The offsets at the cut of the last recovery point, until they are saved.
     noted: parking_lot::Mutex<NotedOffsets>,
 }
@@ -57,7 +59,11 @@ pub(crate) struct Caller<'a> {
 pub(crate) type TopicFilter = Box<dyn Fn(&str) -> bool + Send>;
 
 impl<E: Env> Groups<E> {
-    pub(super) fn new(replicas: &ReplicaManager<E>, store: Arc<ShareStore<E>>) -> Self {
+    pub(super) fn new(
+        replicas: &ReplicaManager<E>,
+        store: Arc<ShareStore<E>>,
+        deleted_topics: &Arc<DeletedTopics<E>>,
+    ) -> Self {
         let ReplicaManager { node, metadata, .. } = replicas;
         let runtime = Arc::new(CoordinatorRuntime::new(replicas, Arc::new(node.config.groups.clone())));
         Self {
@@ -65,6 +71,7 @@ impl<E: Env> Groups<E> {
             metadata: Arc::clone(metadata),
             runtime,
             store,
+            deleted_topics: Arc::clone(deleted_topics),
             noted: Default::default(),
         }
     }
@@ -230,14 +237,28 @@ impl<E: Env> Groups<E> {
         sum
     }
 
-    /// Deletes the offsets of deleted topics, with a task for each partition because one may be stalled.
-    pub(crate) fn on_topics_deleted(&self, topics: BTreeMap<String, Uuid>, applying: &Applying) {
+    /// Deletes the offsets of deleted topics, with a task for each partition because one may be stalled. A backup keeps
+    /// them for a restore. The image `before` still has the topics.
+    pub(crate) fn on_topics_deleted(
+        &self,
+        topics: BTreeMap<String, Uuid>,
+        before: &Arc<MetadataImage>,
+        applying: &Applying,
+    ) {
+        let is_backed_up = self.deleted_topics.has_description(&topics);
         let topics = Arc::new(topics);
         for shard in self.runtime.shards() {
             let runtime = Arc::clone(&self.runtime);
             let topics = Arc::clone(&topics);
             let applying = applying.clone();
+            let deleted_topics = Arc::clone(&self.deleted_topics);
+            let before = Arc::clone(before);
             self.node.spawn("delete-offsets", async move {
+                let mut committed = None;
+                if is_backed_up {
+                    committed = runtime.read(&shard, GroupCoordinator::offsets_snapshot).await.ok();
+                }
+
                 let next = |coordinator: &GroupCoordinator, now| {
                     Some(coordinator.on_topics_deleted(&topics))
                         .filter(|decision| !decision.records().is_empty())
@@ -245,6 +266,10 @@ impl<E: Env> Groups<E> {
                 };
                 runtime.write_each(&shard, next).await;
                 drop(applying);
+
+                if let Some(committed) = committed {
+                    deleted_topics.store_offsets(&committed, &topics, &before).await;
+                }
             });
         }
     }

@@ -19,6 +19,7 @@ use wire::write_txn_markers_request::WritableTxnMarker;
 use wire::{describe_transactions_response, list_transactions_response};
 
 use super::batcher::RequestBatcher;
+use super::deleted_topics::DeletedTopics;
 use super::producer_ids::ProducerIds;
 use super::runtime::{CoordinatorRuntime, Shard, WriteError};
 use crate::replicas::ReplicaManager;
@@ -34,6 +35,7 @@ pub(crate) const TRANSACTIONS_TOPIC: &str = "__transaction_state";
 pub(crate) struct Transactions<E: Env> {
     replicas: Arc<ReplicaManager<E>>,
     producer_ids: Arc<ProducerIds<E>>,
+    deleted_topics: Arc<DeletedTopics<E>>,
     pub(super) runtime: Arc<CoordinatorRuntime<E, TransactionShard>>,
     /// The transactions that need markers; taken by the task that sends them.
     prepared: Mutex<Option<mpsc::UnboundedReceiver<Arc<Completion>>>>,
@@ -46,7 +48,11 @@ pub(crate) struct Transactions<E: Env> {
 }
 
 impl<E: Env> Transactions<E> {
-    pub(super) fn new(replicas: &Arc<ReplicaManager<E>>, producer_ids: &Arc<ProducerIds<E>>) -> Self {
+    pub(super) fn new(
+        replicas: &Arc<ReplicaManager<E>>,
+        producer_ids: &Arc<ProducerIds<E>>,
+        deleted_topics: &Arc<DeletedTopics<E>>,
+    ) -> Self {
         let ReplicaManager { node, metadata, .. } = &**replicas;
         let (sender, receiver) = mpsc::unbounded_channel();
         let context = ShardContext {
@@ -58,6 +64,7 @@ impl<E: Env> Transactions<E> {
         Self {
             replicas: Arc::clone(replicas),
             producer_ids: Arc::clone(producer_ids),
+            deleted_topics: Arc::clone(deleted_topics),
             runtime: Arc::new(CoordinatorRuntime::new(replicas, context)),
             prepared: Mutex::new(Some(receiver)),
             to_leaders: RequestBatcher::new(node, metadata, "txn-marker-sender"),

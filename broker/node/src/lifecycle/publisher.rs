@@ -112,7 +112,7 @@ impl<E: Env> Publisher<E> {
             deleted.map(|topic| (topic.topic.name.to_string(), topic.topic.id)).collect();
         mistakes::inject!(OffsetsOutliveTheirTopic => return);
         if !deleted.is_empty() {
-            coordinators.groups.on_topics_deleted(deleted, &applying);
+            coordinators.groups.on_topics_deleted(deleted, &before, &applying);
         }
     }
 

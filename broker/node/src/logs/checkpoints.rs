@@ -38,6 +38,26 @@ struct CheckpointFile {
 }
 
 impl Checkpoints {
+    /// The offsets that the files have for a name. A missing one is 0.
+    pub(super) async fn stored(&self, partition: &TopicPartition) -> LogCheckpoint {
+        let mut stored = LogCheckpoint {
+            recovery_point: Offset(0),
+            log_start_offset: Offset(0),
+            high_watermark: Offset(0),
+            first_dirty_offset: Offset(0),
+        };
+        for (which, file) in &self.files {
+            let field = match which {
+                OffsetCheckpoint::RecoveryPoint => &mut stored.recovery_point,
+                OffsetCheckpoint::LogStart => &mut stored.log_start_offset,
+                OffsetCheckpoint::HighWatermark => &mut stored.high_watermark,
+                OffsetCheckpoint::Cleaner => &mut stored.first_dirty_offset,
+            };
+            *field = file.lock().await.offsets.get(partition).copied().unwrap_or_default();
+        }
+        stored
+    }
+
     /// Starts from the contents that the files had at startup.
     pub(crate) fn new(shutdown_state: &Checkpointed) -> Self {
         let file = |which, offsets: &Offsets| {

@@ -88,9 +88,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let on_disk = read_partition_metadata(&self.node.env, &dir).await?;
         let is_other_topic = on_disk.is_some_and(|id| id != opening.topic.id);
         mistakes::inject!(NewTopicTakesAnOldLog => let is_other_topic = false);
-        if is_other_topic && self.must_delete_stray(&home.log_dir, on_disk) {
+        let is_stray = is_other_topic && !self.keep_unopened(home, partition, on_disk).await?;
+        if is_stray && self.must_delete_stray(&home.log_dir, on_disk) {
             delete_now(&home.log_dir, partition).await?;
-        } else if is_other_topic {
+        } else if is_stray {
             // The topic was deleted and created again while this node was down.
             let retired = home
                 .log_dir

@@ -6,8 +6,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use env::Env;
-use model::TopicPartition;
-use storage::{LogDir, PartitionDir, PartitionDirState, StorageError, read_partition_metadata};
+use model::{Offset, TopicPartition};
+use storage::{
+    LogCheckpoint, LogDir, PartitionDir, PartitionDirState, StorageError, read_partition_metadata,
+};
 
 use super::{Directory, LogManager, LogOwner};
 
@@ -17,6 +19,10 @@ pub(crate) struct Retired {
     /// The index of the log's directory; `None` if the log was never opened.
     dir: Option<usize>,
     remains: Arc<Remains>,
+    /// The log's last offsets; `None` if it was never opened.
+    checkpoint: Option<LogCheckpoint>,
+    /// Whether the bucket has all its records, so that a last upload does not need it.
+    is_uploaded: bool,
 }
 
 /// The files of a removed log. They count as reclaimable until this is dropped.
@@ -43,7 +49,13 @@ impl Drop for Remains {
 
 impl Retired {
     pub(crate) fn unopened(partition: TopicPartition) -> Self {
-        Self { topic_partition: partition, dir: None, remains: Arc::default() }
+        Self {
+            topic_partition: partition,
+            dir: None,
+            remains: Arc::default(),
+            checkpoint: None,
+            is_uploaded: false,
+        }
     }
 }
 
@@ -70,7 +82,19 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let delay_ms = if dir.log_dir.space().is_low() { 0 } else { delay_ms.max(0).unsigned_abs() };
         let remains =
             Remains::new(dir, partition.with(|log| log.size_bytes()), Duration::from_millis(delay_ms));
-        Retired { topic_partition: partition.topic_partition().clone(), dir: Some(dir.index), remains }
+
+        let is_uploaded =
+            partition.with(|log| log.uploaded().map_or(Offset(0), |it| it.end) >= log.log_end_offset());
+        if is_uploaded && self.is_keeper(&self.metadata.image(), partition.key()) {
+            self.kept.add_uploaded(partition.key());
+        }
+        Retired {
+            topic_partition: partition.topic_partition().clone(),
+            dir: Some(dir.index),
+            remains,
+            checkpoint: Some(partition.with(|log| log.checkpoint())),
+            is_uploaded,
+        }
     }
 
     /// Renames the directories of retired logs, with one fsync for all, and deletes their files later.
@@ -89,7 +113,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             for log in logs.iter().filter(|log| log.dir.is_none_or(|index| index == home.index)) {
                 match home.log_dir.retire_without_sync(&log.topic_partition, PartitionDirState::Deleted).await
                 {
-                    Ok(dir) => renamed.push((dir, Arc::clone(&log.remains))),
+                    Ok(dir) => renamed.push((dir, log)),
                     // The log was never opened, or never had a record.
                     Err(error) if error.source.kind() == io::ErrorKind::NotFound => {}
                     Err(error) => self.failures.storage_failed(&log.topic_partition, &error),
@@ -104,8 +128,13 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
             // Files are deleted only after the fsync of the rename. Otherwise a power loss could
             // bring a directory back under its partition's name with some of its files missing.
-            for (dir, remains) in renamed {
-                self.remove_later(home.index, dir, remains);
+            for (dir, log) in renamed {
+                let remains = Arc::clone(&log.remains);
+                if log.is_uploaded {
+                    self.remove_later(home.index, dir, remains);
+                } else {
+                    self.keep_or_remove((home.index, dir, remains), log.checkpoint).await;
+                }
             }
         }
         // The offsets are forgotten last. A crash must not leave a log under its name without its
@@ -134,20 +163,25 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
     /// Renames the logs that are not assigned to this node as strays, and removes those of deleted topics. Restarts
     /// interrupted moves into this directory.
-    pub(crate) async fn set_strays_aside(
-        self: &Arc<Self>,
-        Directory { index, log_dir, checkpoints, .. }: &Directory<E>,
-    ) {
+    pub(crate) async fn set_strays_aside(self: &Arc<Self>, home: &Directory<E>) {
         // No log may begin to open meanwhile, or its directory could be renamed as a stray while it
         // is in use.
         let _exclusive = self.unopened.hold().await;
-        let is_known = |topic_partition: &TopicPartition| {
-            self.table.at(topic_partition).is_some()
-                || self.unopened.contains(topic_partition)
-                || self.unopened.is_busy(topic_partition)
-        };
-        checkpoints.retain(is_known).await;
+        self.review_directories(home).await;
 
+        // The offsets go last, because a log that is kept for its last upload takes its own along.
+        home.checkpoints.retain(|topic_partition| self.is_known(topic_partition)).await;
+    }
+
+    /// Whether a log with this name is open, or is to be opened.
+    fn is_known(&self, topic_partition: &TopicPartition) -> bool {
+        self.table.at(topic_partition).is_some()
+            || self.unopened.contains(topic_partition)
+            || self.unopened.is_busy(topic_partition)
+    }
+
+    async fn review_directories(self: &Arc<Self>, home: &Directory<E>) {
+        let Directory { index, log_dir, .. } = home;
         let contents = match log_dir.list().await {
             Ok(contents) => contents,
             Err(error) => {
@@ -163,7 +197,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
         for dir in contents.partitions {
             match dir.state {
-                PartitionDirState::Deleted => self.remove_later(*index, dir, Arc::default()),
+                PartitionDirState::Deleted if !self.is_kept(*index, &dir) => {
+                    self.keep_or_remove((*index, dir, Arc::default()), /* checkpoint */ None).await;
+                }
                 PartitionDirState::Future => match self.table.at(&dir.partition) {
                     Some(partition) if partition.with(|log| log.has_files()) => {
                         self.dirs.requested_dirs.lock().insert(partition.key(), *index);
@@ -177,9 +213,18 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                             it because it may have the only remaining records")
                     }
                 },
-                PartitionDirState::Current if !is_known(&dir.partition) => {
+                PartitionDirState::Current if !self.is_known(&dir.partition) => {
                     let path = log_dir.partition_path(&dir.partition);
                     let topic_id = read_partition_metadata(&self.node.env, &path).await.ok().flatten();
+                    match self.keep_unopened(home, &dir.partition, topic_id).await {
+                        Ok(false) => {}
+                        Ok(true) => continue,
+                        Err(error) => {
+                            self.failures.storage_failed(&dir.partition, &error);
+                            continue;
+                        }
+                    }
+
                     if self.must_delete_stray(log_dir, topic_id) {
                         if let Err(error) = delete_now(log_dir, &dir.partition).await {
                             self.failures.storage_failed(&dir.partition, &error);

@@ -24,7 +24,7 @@ use super::context::{Partitions, RemoteContext};
 use super::ownership::{Deletions, Ownership};
 use super::read::Reads;
 use super::store::Store;
-pub(crate) use deleted_topics::{Remainder, RemainderState};
+pub(crate) use deleted_topics::{Remainder, RemainderState, is_erased_after};
 pub(crate) use points::PointParts;
 use sweep::SharedPoints;
 pub(super) use sweep::SweepState;

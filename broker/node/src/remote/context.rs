@@ -113,7 +113,7 @@ impl<E: Env> RemoteContext<E> {
     }
 
     /// Whether the deletion delay has passed since then.
-    pub(super) fn has_delay_passed(&self, since: TimestampMs) -> bool {
+    pub(crate) fn has_delay_passed(&self, since: TimestampMs) -> bool {
         self.expiry_time().max(since) >= self.end_of_delay(since)
     }
 

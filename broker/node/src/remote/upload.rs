@@ -4,11 +4,13 @@
 //! - `reconcile` and `repair` make the head a prefix of the log. `objects` appends to it, and `recopy` replaces it.
 //! - `rebuild` gets back what another owner has dropped, and `amend` corrects the footers after a recovery or a takeover.
 //! - `manifests` saves a copy of it if a recovery point waits for one.
+//! - `last` appends what the log of a deleted topic still has.
 //! - `agreement` tells any replica which of its segments the bucket has.
 
 mod agreement;
 mod amend;
 mod head_writer;
+mod last;
 mod manifests;
 mod objects;
 mod pass;
@@ -31,6 +33,7 @@ use super::ownership::{Deletions, Ownership};
 use super::read::Reads;
 use super::store::Store;
 pub(super) use head_writer::{HeadWriter, Leadership};
+pub(crate) use last::LastPass;
 pub(crate) use manifests::{SaveRequest, SavedHead};
 pub(super) use pass::NextPass;
 pub(super) use progress::{Term, UploadState};

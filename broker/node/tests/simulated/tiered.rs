@@ -6,6 +6,7 @@ mod copy_delay;
 mod costs;
 mod holds;
 mod last_points;
+mod last_uploads;
 mod listings;
 mod losses;
 mod lost_segments;

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use env::Env;
-use model::group_partition;
+use image::LastOffset;
+use model::{LeaderEpoch, group_partition};
 use remote::{GroupOffset, encode_items};
 use restore::{RestorePlan, listed};
 use wire::{CopyGroupOffsetsRequest, RestoreTopicRequest};
@@ -86,7 +87,35 @@ impl<E: Env> Backup<E> {
         for offset in saved.into_iter().filter_map(|offset| plan.restored_offset(offset)) {
             by_group.entry(offset.group.clone()).or_default().push(offset);
         }
+
+        for last in self.offsets_at_deletion(plan) {
+            let offsets = by_group.entry(last.group.clone()).or_default();
+            offsets.retain(|saved| saved.partition != last.partition && !saved.is_share);
+            offsets.push(last);
+        }
         Ok(by_group)
+    }
+
+    /// The offsets that the groups had last, if the plan's topic is restored as it was at its deletion.
+    fn offsets_at_deletion(&self, plan: &RestorePlan) -> Vec<GroupOffset> {
+        let topic = &plan.topics[0];
+        if plan.timeline.as_deleted(topic.saved.id).is_none() {
+            return Vec::new();
+        }
+
+        let mut offsets = Vec::new();
+        for last in self.metadata.image().last_offsets(topic.saved.id) {
+            let LastOffset { group, partition, offset, epoch, metadata } = last;
+            let Some(end) = topic.partitions.get(partition as usize).map(|it| it.offsets.end) else {
+                continue;
+            };
+
+            // Beyond the end, the group would skip the records that are written there next.
+            let (offset, epoch) = if offset > end { (end, LeaderEpoch::NONE) } else { (offset, epoch) };
+            let topic = topic.saved.name.clone();
+            offsets.push(GroupOffset { group, topic, partition, offset, epoch, metadata, is_share: false });
+        }
+        offsets
     }
 
     async fn commit_for_empty_group(&self, group: &str, offsets: &[GroupOffset]) -> Result<(), Problem> {

@@ -79,7 +79,8 @@ impl<E: Env> Backup<E> {
         request: &RestoreTopicRequest,
         report: &mut Option<TopicRestorePlan>,
     ) -> Result<(), Problem> {
-        let selection = self.selection(request)?;
+        let mut selection = self.selection(request)?;
+        selection.deleted = self.await_deleted_topics(&selection).await?;
         if self.lacks_point_after(&selection.moment) {
             let detail = "no recovery point is newer than that time yet, and a dry run writes none; first run `ottla backups create`";
             return Err(Problem::new(reasons::NOT_FOUND, detail));
@@ -102,10 +103,11 @@ impl<E: Env> Backup<E> {
     }
 
     async fn start_topic_restore(&self, request: &RestoreTopicRequest) -> Result<Uuid, Problem> {
-        let selection = self.selection(request)?;
+        let mut selection = self.selection(request)?;
         if let Some(id) = self.own_restore(request) {
             return Ok(id);
         }
+        selection.deleted = self.await_deleted_topics(&selection).await?;
         self.require_free_name(&request.topic)?;
         if self.lacks_point_after(&selection.moment) {
             self.request_point().await?;
@@ -114,7 +116,7 @@ impl<E: Env> Backup<E> {
 
         let prepared = self.prepare(request, &selection).await?;
         let checked = self.check_prepared(request, &prepared).await;
-        let Prepared { restore, creation, .. } = prepared;
+        let Prepared { plan, restore, creation } = prepared;
 
         // From the moment that the restore is in the metadata, its points do not expire.
         let catalog = self.catalog.lock().await;
@@ -127,6 +129,12 @@ impl<E: Env> Backup<E> {
             if catalog.is_condemned(name) || self.reader().point(name).await?.is_none() {
                 return Err(Problem::waiting(format!("recovery point {name} has just expired")));
             }
+        }
+
+        // The leaders plan with the description of that time, and must get the same result.
+        let described = self.metadata.image().deleted_topic(restore.source_id);
+        if restore.uses_live_heads && described != plan.timeline.deleted {
+            return Err(Problem::waiting(format!("the state of topic {} has just changed", restore.source)));
         }
 
         let change = TopicRestoreChange { creation: Some(creation), ..change_to(&restore) };
@@ -181,6 +189,7 @@ impl<E: Env> Backup<E> {
             moment: moment(request, self.node.env.wall_clock())?,
             is_exact: request.is_exact,
             cluster_id: self.node.cluster_id().to_owned(),
+            deleted: Vec::new(),
         })
     }
 
@@ -230,6 +239,13 @@ impl<E: Env> Backup<E> {
         let first_epoch = topic.partitions.iter().map(|partition| partition.epoch).max().unwrap_or_default();
 
         let mut warnings = Vec::from_iter(plan.offsets_warning().filter(|_| !groups.is_empty()));
+        let has_last_records = plan.timeline.deleted.as_ref().is_some_and(|deleted| !deleted.lacks_records);
+        if end != RestoreEnd::AtPoint && !has_last_records {
+            warnings.push(format!(
+                "the topic was deleted without a complete last upload, so records that were produced after {} may be missing",
+                plan.point().time.utc_text()
+            ));
+        }
         let replication_factor =
             self.replication_factor(request, topic.saved.replication_factor, &mut warnings);
 
@@ -289,8 +305,14 @@ impl<E: Env> Backup<E> {
         plan: &RestorePlan,
     ) -> Result<BTreeMap<String, String>, Problem> {
         let topic = &plan.topics[0].saved;
-        let first = plan.timeline.first_with(topic.id).expect("a planned topic is in a point");
-        let saved = SavedConfigs::read(self.reader(), &first.point).await?;
+        let timeline = &plan.timeline;
+        let first = timeline.first_with(topic.id);
+        let mut saved = SavedConfigs::read(self.reader(), &first.unwrap_or(&timeline.base).point).await?;
+
+        let deleted = if first.is_some() { timeline.as_deleted(topic.id) } else { timeline.deleted.as_ref() };
+        if let Some(deleted) = deleted {
+            saved.set_topic(deleted);
+        }
 
         let mut configs = saved.for_live_cluster(&topic.name, &self.node.configs(&self.metadata.image()));
         for config in &request.configs {
@@ -323,7 +345,8 @@ impl<E: Env> Backup<E> {
 
         if request.refuses_superseded {
             let accepted = [restore.source_id, request.superseded_id];
-            plan.timeline.refuse_superseded_topic(self.reader(), &request.topic, accepted).await?;
+            let deleted = self.metadata.image().deleted_topics_named(&request.topic);
+            plan.timeline.refuse_superseded_topic(self.reader(), &request.topic, &deleted, accepted).await?;
         }
         self.require_empty_groups(&restore.groups).await
     }

@@ -87,8 +87,8 @@ impl<E: Env> Transactions<E> {
             markers.zip(shard.partition().leader_epoch())
         });
         let prepared = read.await.map_err(|error| format!("its result is not committed: {error}"))?;
-        let Some((mut markers, epoch)) = prepared else { return Ok(()) };
-        let remaining = remaining.get_or_insert_with(|| std::mem::take(&mut markers.topics));
+        let Some((markers, epoch)) = prepared else { return Ok(()) };
+        let remaining = remaining.get_or_insert_with(|| markers.topics.clone());
 
         let requests = self.by_leader(std::mem::take(remaining)).into_iter();
         let sent =
@@ -99,6 +99,7 @@ impl<E: Env> Transactions<E> {
             result = Err(error);
         }
         result?;
+        self.deleted_topics.store_result(&markers).await?;
 
         assert!(
             remaining.is_empty(),

@@ -22,8 +22,6 @@ use crate::remote::{RemoteError, RemoteErrorKind, RemoteOwner};
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// An unmarked folder is reported after this many rounds. Its topic may be new, or about to be marked.
 const REPORTED_ROUND: u32 = 2;
-/// A topic is marked a little after its deletion, by which time its points may have been deleted too.
-const MARK_LAG_MS: i64 = 5000;
 
 /// Something that is still in the bucket after an erasure.
 #[derive(Clone, Debug)]
@@ -349,9 +347,15 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
 
         let image = self.context.metadata.image();
         let newest_point = image.backup_value(BackupKey::PointTime).map(TimestampMs);
-        let is_erased = removal.erased > Some(TimestampMs(mark.time.0.saturating_sub(MARK_LAG_MS)));
+        let is_erased = is_erased_after(removal.erased, mark.time);
 
-        if self.context.node.configs(&image).has_backup() && newest_point <= Some(mark.time) {
+        if image.last_uploads(id).next().is_some() {
+            // The upload would write objects after their removal.
+            if is_erased {
+                round.leave(id, RemainderState::Pending, "it is deleted, and its last upload has not ended");
+            }
+            Ok(None)
+        } else if self.context.node.configs(&image).has_backup() && newest_point <= Some(mark.time) {
             // A point that was begun before the deletion may still come to need the topic's heads.
             if is_erased {
                 round.leave(
@@ -511,6 +515,14 @@ impl<E: Env, P: RemoteOwner<E>> Collector<E, P> {
             TopicState::Removed
         })
     }
+}
+
+/// Whether an administrator has deleted points since a topic's deletion, which was noted at `deletion_time`.
+pub(crate) fn is_erased_after(erased: Option<TimestampMs>, deletion_time: TimestampMs) -> bool {
+    /// A deletion is noted a little later, by which time its points may have been deleted too.
+    const LAG_MS: i64 = 5000;
+
+    erased > Some(TimestampMs(deletion_time.0.saturating_sub(LAG_MS)))
 }
 
 impl Removal {

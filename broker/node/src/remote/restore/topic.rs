@@ -35,7 +35,14 @@ impl<E: Env, P: RemoteOwner<E>> Restores<E, P> {
     /// The points of a topic's restore.
     pub(crate) async fn read_timeline(&self, restore: &TopicRestore) -> Result<Timeline, RemoteError> {
         let is_source = |topic: &PointTopic| topic.id == restore.source_id;
-        Timeline::read(self.reads.reader(), &restore.points, restore.until, &is_source).await
+        let mut timeline =
+            Timeline::read(self.reads.reader(), &restore.points, restore.until, &is_source).await?;
+
+        // The description stays for as long as the restore is unfinished, so every broker reads the same.
+        if restore.uses_live_heads {
+            timeline.deleted = self.context.metadata.image().deleted_topic(restore.source_id);
+        }
+        Ok(timeline)
     }
 
     /// The records of one partition; `None` if the backup has none.

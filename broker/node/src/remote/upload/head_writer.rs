@@ -81,13 +81,19 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
         Ok(this)
     }
 
-    /// Fails unless the current metadata has this leadership.
+    /// Fails unless the current metadata has this leadership, or gives this broker the last upload of a deleted topic.
     pub(crate) fn check_leadership(&self) -> Result<(), RemoteError> {
         let RemoteContext { node, raft, .. } = &*self.uploads.context;
         let name = self.partition.topic_partition();
 
         let leads = raft.current_image().is_some_and(|image| {
-            let registration = image.partition(self.partition.key().0, name.partition);
+            let (topic_id, index) = self.partition.key();
+            if let Some(upload) = image.last_upload(topic_id, index) {
+                let is_uploader = image.last_uploader(topic_id, index) == Some(node.config.node_id);
+                return is_uploader && upload.epoch == self.writer.epoch;
+            }
+
+            let registration = image.partition(topic_id, name.partition);
             registration
                 .is_some_and(|it| it.leader == node.config.node_id && it.leader_epoch == self.writer.epoch)
                 && node.configs(&image).is_in_bucket(&name.topic) == self.is_in_bucket

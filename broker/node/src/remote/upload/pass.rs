@@ -85,7 +85,11 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
     }
 
     /// Step 1. Afterwards the head is a prefix of the log.
-    async fn compare(&mut self, log: &LogShape, known: Option<HeadSummary>) -> Result<(), RemoteError> {
+    pub(super) async fn compare(
+        &mut self,
+        log: &LogShape,
+        known: Option<HeadSummary>,
+    ) -> Result<(), RemoteError> {
         let is_unchanged = known.is_some_and(|known| known.random == self.head.random);
         if is_unchanged && with_log(self.partition, |log| log.uploaded().is_some())? {
             return Ok(());

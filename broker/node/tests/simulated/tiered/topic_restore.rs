@@ -67,7 +67,7 @@ impl Cluster {
     }
 
     /// Returns the refusal's message.
-    async fn refuses(&self, restore: &TopicRestore, reason: &str) -> String {
+    pub(super) async fn refuses(&self, restore: &TopicRestore, reason: &str) -> String {
         let problem = self.client.restore_topic(restore).await.unwrap().unwrap_err();
         assert_eq!(problem.reason, reason, "{}", problem.message);
         problem.message

@@ -88,6 +88,12 @@ impl<'a> Transfers<'a> {
     }
 
     async fn transfer(&self) {
+        self.begin_transfer().await;
+        self.commit().await;
+    }
+
+    /// Leaves the transaction open.
+    async fn begin_transfer(&self) {
         let Self { cluster, name, producer_id, epoch, count } = self;
         let number = count.replace(count.get() + 1);
         let topic = |name: &str| wire::add_partitions_to_txn_request::AddPartitionsToTxnTopic {
@@ -121,13 +127,16 @@ impl<'a> Transfers<'a> {
         }
 
         self.commit_offset(i64::from(number) + 1).await;
+    }
+
+    async fn commit(&self) {
         let end = wire::EndTxnRequest {
-            transactional_id: name.clone(),
-            producer_id: *producer_id,
-            producer_epoch: *epoch,
+            transactional_id: self.name.clone(),
+            producer_id: self.producer_id,
+            producer_epoch: self.epoch,
             committed: true,
         };
-        cluster.to_coordinator(&end, 3, |it| it.error_code).await;
+        self.cluster.to_coordinator(&end, 3, |it| it.error_code).await;
     }
 
     async fn commit_offset(&self, committed_offset: i64) {
@@ -547,5 +556,27 @@ fn a_point_in_progress_keeps_the_objects_of_a_manifest_that_the_listing_lacks() 
         cluster.world.sleep(60 * SECOND).await;
         assert_eq!(cluster.status().await.backup.unwrap().point, earlier, "the point has not waited");
         assert_eq!(objects(), saved);
+    });
+}
+
+#[test]
+fn the_last_upload_of_a_deleted_topic_ends_its_open_transactions_as_their_coordinator_does() {
+    with_backup(async |cluster| {
+        cluster.create_on(CREDITS, 2).await;
+        let abandoned = Transfers::start(cluster, "abandoned").await;
+        let committed = Transfers::start(cluster, "committed").await;
+        let complete = Transfers::start(cluster, "complete").await;
+        cluster.write_points_only_on_request().await;
+
+        abandoned.begin_transfer().await;
+        committed.begin_transfer().await;
+        complete.transfer().await;
+        cluster.delete_at_once(TOPIC).await;
+        committed.commit().await;
+
+        cluster.restore_topic(&newest()).await;
+        for (key, count) in [("abandoned", 0), ("committed", 1), ("complete", 1)] {
+            assert_eq!(cluster.committed_count(TOPIC, key).await, count, "{key}");
+        }
     });
 }

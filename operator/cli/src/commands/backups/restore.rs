@@ -107,10 +107,16 @@ pub(super) async fn run(env: Machine, args: Restore) -> CommandResult {
     let state = watch(&client, id, &args).await?;
     print(&state, args.output)?;
 
-    if args.point.is_none() && until.is_none() {
+    if args.point.is_none() && until.is_none() && (args.exact || may_exist(&client, state.source_id).await) {
         note(&format!("records that were produced after {} may be missing", format_time(state.point.time)));
     }
     Ok(0)
+}
+
+/// Whether the source may still exist. A deleted one is restored with its last records, or with the brokers' warning.
+async fn may_exist(client: &Client<Machine>, source_id: Uuid) -> bool {
+    let Ok(metadata) = client.all_topics().await else { return true };
+    metadata.topics.values().any(|topic| topic.id == source_id)
 }
 
 impl Restore {
