@@ -5,8 +5,9 @@ use api::{TopicRestoreStatus, Violation};
 use client::{Client, ClientError, Recovery, RemoteSelection, TopicRestore, TopicRestoreState};
 use env::Env;
 use model::{TimestampMs, Uuid};
-use plan::kinds::topics::restore::{LiveRestore, requester};
+use plan::kinds::topics::restore::{LiveRestore, fault_verdict, requester};
 use plan::objects::topic::Topic;
+use plan::{Health, Reason};
 
 /// The request of `owner` for the topic with this name.
 ///
@@ -65,6 +66,77 @@ pub async fn recovery<E: Env>(client: &Client<E>) -> Result<Recovery, ClientErro
         return Err(failure);
     }
     Ok(Recovery::from_responses(&responses).unwrap_or_default())
+}
+
+/// What the backup has of a deleted topic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DeletedTopic {
+    /// A recovery point has it.
+    Found {
+        /// Its topic id.
+        topic_id: String,
+        /// The newest point that has it.
+        point: String,
+    },
+    /// The backup has none of its records.
+    Absent,
+    /// It has been restored, as the topic that has its name now.
+    Restored,
+    /// The brokers cannot tell until a person acts, for the reason in this message.
+    Refused(String),
+    /// The brokers cannot tell at present, for the reason in this message.
+    Unknown(String),
+}
+
+/// Searches the backup for a deleted topic, by a dry run of its restore. Without `topic_id`, any topic of that name counts.
+/// `live_id` is the topic that has the name now.
+pub async fn find_deleted<E: Env>(
+    client: &Client<E>,
+    name: &str,
+    topic_id: Option<&str>,
+    live_id: Option<&str>,
+) -> DeletedTopic {
+    // A command or an earlier resource may have restored the topic.
+    if let Some(live_id) = live_id {
+        let restores = match recovery(client).await {
+            Ok(recovery) => recovery.topic_restores,
+            Err(error) => return DeletedTopic::Unknown(error.to_string()),
+        };
+        if restores.iter().any(|restore| restore.topic_id.to_string() == live_id) {
+            return DeletedTopic::Restored;
+        }
+    }
+
+    let Ok(source_id) = topic_id.map(str::parse).transpose() else { return DeletedTopic::Absent };
+    let restore = TopicRestore {
+        topic: name.to_owned(),
+        source: name.to_owned(),
+        source_id,
+        ..TopicRestore::default()
+    };
+    match client.plan_topic_restore(&restore).await {
+        // A refusal that comes with a plan is about the present, such as the new topic that has the name.
+        Ok((Some(plan), _)) => {
+            // A topic that is known to have had no records is not worth a person's decision.
+            let is_whole = plan.partitions.iter().all(|it| it.damage.is_empty() && it.shortfall.is_empty());
+            if is_whole && plan.partitions.iter().all(|it| it.start_offset == it.end_offset) {
+                return DeletedTopic::Absent;
+            }
+            DeletedTopic::Found { topic_id: plan.source_id.to_string(), point: plan.point }
+        }
+        Ok((None, Some(refusal))) => {
+            let verdict = fault_verdict(&refusal.reason, &refusal.message);
+            if verdict.reason == Reason::RecoveryPointNotFound {
+                DeletedTopic::Absent
+            } else if verdict.health == Health::Stalled {
+                DeletedTopic::Refused(refusal.message)
+            } else {
+                DeletedTopic::Unknown(refusal.message)
+            }
+        }
+        Ok((None, None)) => DeletedTopic::Unknown("the brokers' response has no plan".to_owned()),
+        Err(error) => DeletedTopic::Unknown(error.to_string()),
+    }
 }
 
 /// A restore as the plan takes it.

@@ -160,6 +160,11 @@ pub struct KafkaClusterSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub topic_namespaces: Vec<String>,
+    /// Those of `topicNamespaces` that may also adopt topics which they never owned, and so change or delete any topic
+    /// that has no `KafkaTopic`. `*` allows it to all of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
+    pub adoption_namespaces: Vec<String>,
     /// Other namespaces whose `KafkaUser`, `KafkaTopic`, `KafkaGroup` and `KafkaSchema` resources are allowed
     /// to reference this cluster, each limited to names with its prefixes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::kafka_mirror_link::{LinkAuthentication, LinkSide, LinkTls};
 use crate::rule::validations;
 use crate::{MirrorNamespace, Resource, SecretKeyRef, TopicPolicy, UserNamespace};
-pub(crate) use rules::SCHEMA;
+pub(crate) use rules::{CHANGES, SCHEMA};
 pub use status::{ExternalBinding, KafkaExternalClusterStatus};
 
 /// A Kafka cluster that Ottla does not run.
@@ -19,7 +19,7 @@ pub type KafkaExternalCluster = Resource<KafkaExternalClusterSpec>;
 /// `ottla.dev/mirror-credentials: "true"`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = validations(rules::SPEC, &[])))]
+#[schemars(extend("x-kubernetes-validations" = rules::spec_validations()))]
 pub struct KafkaExternalClusterSpec {
     /// Addresses of the cluster, as `host:port`, separated by commas.
     #[schemars(length(min = 1, max = 4096))]
@@ -33,9 +33,10 @@ pub struct KafkaExternalClusterSpec {
     /// The registry of the cluster's `KafkaSchema` resources.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schema_registry: Option<ExternalRegistry>,
-    /// Whether the operator writes to the cluster.
-    #[serde(default)]
-    pub mode: ExternalMode,
+    /// Whether the operator writes to the cluster. A new resource must set it, best to `Observe` at first. An existing one
+    /// without it is managed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mode: Option<ExternalMode>,
     /// What the operator may delete. By default it deletes nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 4), extend("x-kubernetes-list-type" = "set"))]
@@ -49,6 +50,11 @@ pub struct KafkaExternalClusterSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub topic_namespaces: Vec<String>,
+    /// Those of `topicNamespaces` that may also adopt topics which they never owned, and so change or delete any topic
+    /// that has no `KafkaTopic`. `*` allows it to all of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
+    pub adoption_namespaces: Vec<String>,
     /// Other namespaces whose `KafkaUser`, `KafkaTopic`, `KafkaGroup` and `KafkaSchema` resources are allowed
     /// to reference this cluster, each limited to names with its prefixes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -69,10 +75,9 @@ pub struct KafkaExternalClusterSpec {
 }
 
 /// Whether the operator writes to an external cluster.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum ExternalMode {
     /// Resources create what is missing, and change what they have created or adopted.
-    #[default]
     Manage,
     /// Resources report their differences, and nothing is written.
     Observe,
@@ -112,6 +117,11 @@ pub struct ExternalRegistry {
 }
 
 impl KafkaExternalClusterSpec {
+    /// The mode that is in effect. Only a resource from before 0.6.0 can lack one, and its default was `Manage`.
+    pub fn mode(&self) -> ExternalMode {
+        self.mode.unwrap_or(ExternalMode::Manage)
+    }
+
     /// The address and the login, as a side of a link has them.
     pub fn connection(&self) -> LinkSide {
         LinkSide {
@@ -137,6 +147,6 @@ impl KafkaExternalClusterSpec {
 
     /// Whether the operator may delete such things.
     pub fn allows_deletion(&self, what: Deletable) -> bool {
-        self.mode == ExternalMode::Manage && self.allow_deletion.contains(&what)
+        self.mode() == ExternalMode::Manage && self.allow_deletion.contains(&what)
     }
 }

@@ -51,20 +51,25 @@ pub struct KafkaTopicSpec {
     #[schemars(with = "BTreeMap<String, AnyConfigValue>", extend("maxProperties" = 100))]
     pub config: BTreeMap<String, ConfigValue>,
     /// If true, the resource adopts an existing Kafka topic of the same name and updates it to match this
-    /// spec. With `drift.mode: Observe`, the adopted topic is left unchanged until the spec changes.
+    /// spec. With `drift.mode: Observe`, the adopted topic is left unchanged until the spec changes. A topic that
+    /// a resource of this namespace has owned needs it only if the spec would delete records.
     #[serde(default)]
     pub adopt: bool,
     /// How the operator handles drift: changes made to the topic directly in Kafka.
     #[serde(default, skip_serializing_if = "Drift::is_default")]
     pub drift: Drift,
-    /// What happens to the topic and its records when the `KafkaTopic` is deleted. Defaults to `Delete`. To
-    /// manage a retained topic with a new resource, set `adopt: true`.
-    #[serde(default = "delete", skip_serializing_if = "is_delete")]
+    /// What happens to the topic and its records when the `KafkaTopic` is deleted. Defaults to `Retain`.
+    #[serde(default, skip_serializing_if = "is_retain")]
     pub deletion_policy: DeletionPolicy,
     /// Restores the topic from the cluster's backup instead of creating it empty. `{}` restores the newest state of the
     /// topic with the same name. It has no effect while the resource's topic exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Box<TopicRestore>>,
+    /// The ID of a deleted topic of this name, which a new, empty topic may replace. While the backup has the deleted
+    /// topic, the resource stalls with the reason `TopicInBackup` until it has this field or `restore`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 40))]
+    pub replaces: Option<String>,
 }
 
 /// How the operator handles drift: changes made to a topic directly in Kafka.
@@ -103,12 +108,8 @@ impl Drift {
     }
 }
 
-const fn delete() -> DeletionPolicy {
-    DeletionPolicy::Delete
-}
-
-fn is_delete(policy: &DeletionPolicy) -> bool {
-    *policy == delete()
+fn is_retain(policy: &DeletionPolicy) -> bool {
+    *policy == DeletionPolicy::Retain
 }
 
 impl KafkaTopicSpec {
@@ -184,6 +185,12 @@ const SPEC: &[Rule<KafkaTopicSpec>] = &[
         cel: "!has(self.topicName) || \
               !(self.topicName in ['__consumer_offsets', '__transaction_state', '__share_group_state'])",
         holds: |spec| !spec.topic_name.as_deref().is_some_and(is_internal_topic),
+    },
+    Rule {
+        field: "replaces",
+        message: "use the topic ID of 22 characters that the resource's status names",
+        cel: "!has(self.replaces) || self.replaces.matches('^[A-Za-z0-9_-]{22}$')",
+        holds: |spec| spec.replaces.as_deref().is_none_or(restore::is_topic_id),
     },
 ];
 

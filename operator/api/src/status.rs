@@ -14,7 +14,7 @@ pub use recovery::{
     BackupStatus, BucketWait, PointRequestState, PointRequestStatus, RestoreStatus, SecretRestorePhase,
     SecretRestoreStatus, TopicRestoreStatus,
 };
-pub use unmanaged::{NamedCount, UnmanagedStatus};
+pub use unmanaged::{NamedCount, RetainedTopic, RetainedTopics, UnmanagedStatus};
 
 /// A standard Kubernetes status condition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -460,12 +460,12 @@ pub struct KafkaTopicStatus {
     /// and the number of the promotion or failover.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inherited_from_link: Option<String>,
-    /// The deleted topic that had this name before, for as long as the backup may have it.
+    /// The deleted topic that had this name before, until `spec.restore` or `spec.replaces` deals with it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub previous_topic: Option<Box<PreviousTopicStatus>>,
-    /// The recovery point for which the deletion of the topic waits.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub backup_before_deletion: Option<Box<PointRequestStatus>>,
+    /// True while a namespace that may not adopt topics creates this one, until `topicId` is known.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub creating: bool,
     /// The `KafkaExternalCluster` that this status is about. While it is set, `spec.cluster` can be changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_cluster: Option<Box<crate::ExternalBinding>>,
@@ -475,13 +475,16 @@ pub struct KafkaTopicStatus {
     pub reverted_at: Vec<String>,
 }
 
-/// A deleted topic in the backup.
+/// A deleted topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PreviousTopicStatus {
-    /// Its topic ID, for `spec.restore.topicId`.
+    /// Its topic ID, for `spec.restore.topicId` or `spec.replaces`.
     pub topic_id: String,
-    /// The newest recovery point that has it. Absent if the backup could not be checked.
+    /// True if no backup has any of its records.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lost: bool,
+    /// The newest recovery point that has it. Absent if it is lost, or the backup could not be checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub point: Option<String>,
     /// When the backup was last checked, in RFC 3339 format. That is repeated every hour.

@@ -41,6 +41,7 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, chec
 
     // Strimzi's NetworkPolicy opens a port for metrics only if they are configured.
     let has_metrics = kafka.get("metricsConfig").exists() || spec.get("kafkaExporter").exists();
+    let topic_namespaces = entity_operator(source);
     let spec = object([
         ("listeners", listeners),
         ("pools", pools.pools.into()),
@@ -52,7 +53,9 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, chec
         ("changes", (pools.brokers > 1).then(|| json!({"allowUnavailable": true})).into()),
         ("rebalance", rebalance(&spec.get("cruiseControl"))),
         ("networkPolicy", (!has_metrics).then(|| json!({"metricsPeers": []})).into()),
-        ("topicNamespaces", entity_operator(source)),
+        ("topicNamespaces", topic_namespaces.clone()),
+        // Strimzi's topic operator takes over any topic, and the imported resources adopt theirs.
+        ("adoptionNamespaces", topic_namespaces),
         ("logLevel", log_level(&kafka.get("logging"))),
         ("serviceAccount", metadata::from_template(&kafka.get("template").get("serviceAccount"))),
         ("paused", paused(source, inventory)),

@@ -13,6 +13,7 @@ use serde::de::DeserializeOwned;
 
 use crate::catalog::ClusterCatalog;
 use crate::events::Events;
+use crate::managed::Prunes;
 use crate::metrics::Metrics;
 use crate::options::Options;
 use crate::secret_backup::KnownEntries;
@@ -37,6 +38,8 @@ pub struct Context<E: Env> {
     pub(crate) clusters: ClusterCatalog<E>,
     /// What is known of the secrets in the clusters' buckets.
     pub(crate) secret_entries: KnownEntries,
+    /// Which clusters' resources are being pruned.
+    pub(crate) prunes: Prunes,
     /// Runs each reconciliation with a deadline.
     pub(crate) supervisor: Supervisor,
 }
@@ -67,6 +70,7 @@ impl<E: Env> Context<E> {
             events,
             clusters,
             secret_entries,
+            prunes: Prunes::default(),
             supervisor,
         })
     }

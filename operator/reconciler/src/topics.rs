@@ -6,13 +6,14 @@ mod external;
 mod external_policies;
 mod inherited;
 mod kafka;
-mod last_point;
+mod owners;
 mod policies;
 mod previous;
 mod protection;
 mod restore;
 mod retention_holds;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::{KafkaTopicSpec, KafkaTopicStatus};
@@ -22,6 +23,7 @@ use plan::objects::outage::Outage;
 use plan::objects::verdict::{Approach, Verdict};
 use plan::rules::grants::Grants;
 use plan::rules::managed::ClusterAvailability;
+use plan::rules::recovery::Ownership;
 
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
@@ -80,6 +82,7 @@ impl Kind for Topics {
 
     async fn count_unmanaged<E: Env>(
         client: &client::Client<E>,
+        grants: &Grants,
         resources: &[Arc<Resource<Self>>],
     ) -> Result<api::UnmanagedStatus, client::ClientError> {
         let metadata = client.all_topics().await?;
@@ -90,7 +93,13 @@ impl Kind for Topics {
         let copies = marked.iter().filter(|topic| !topic.mark.link.is_empty());
         let copies = std::collections::BTreeSet::from_iter(copies.map(|topic| &topic.name));
         let existing = metadata.topics.keys().filter(|name| !copies.contains(name)).map(String::as_str);
-        Ok(plan::kinds::unmanaged::topics(existing, resources.iter().map(|resource| &resource.object)))
+        let declared = resources.iter().map(|resource| &resource.object);
+
+        let mut unmanaged = plan::kinds::unmanaged::topics(existing, declared.clone());
+        if grants.external.is_none() {
+            unmanaged.retained_topics = Some(owners::retained(client, &metadata, declared).await?);
+        }
+        Ok(unmanaged)
     }
 
     async fn record_owners<E: Env>(
@@ -104,6 +113,14 @@ impl Kind for Topics {
 impl InKafka for Topics {
     const SURVIVES_BULK_DELETION: bool = true;
     const DELETES: api::Deletable = api::Deletable::Topics;
+
+    async fn unclaimed_owner_changes<E: Env>(
+        context: &Context<E>,
+        client: &client::Client<E>,
+        unclaimed: BTreeMap<String, Ownership>,
+    ) -> Result<Vec<(String, Option<String>)>, client::ClientError> {
+        owners::forget_deleted(context, client, unclaimed).await
+    }
 
     fn needs_ottla(topic: &ManagedTopic) -> Option<Verdict> {
         topic.needs_ottla()
@@ -164,8 +181,6 @@ impl InKafka for Topics {
             return reports;
         }
 
-        let resources = last_point::backed_up(batch, resources, &mut reports).await;
-        previous::record_deletions(batch, &resources).await;
         batch::delete(batch.context, batch.client, resources, &mut reports).await;
         reports
     }
@@ -185,6 +200,7 @@ impl InKafka for Topics {
         let mut reports = Vec::new();
         batch::reconcile(batch, resources, &recorded, &mut reports).await;
         inherited::record(batch, &recorded, &mut reports).await;
+        owners::record(batch, &reports).await;
         reports
     }
 }

@@ -1,5 +1,6 @@
 //! `KafkaUser`, as a kind of the shared controller.
 
+mod departure;
 mod reclaim;
 pub(crate) mod refused;
 mod remove;
@@ -20,6 +21,7 @@ use plan::kinds::users::{ManagedUser, UserCounts};
 use plan::objects::verdict::{Approach, Verdict};
 use plan::rules::grants::Grants;
 use plan::rules::managed::ClusterAvailability;
+use plan::rules::recovery::Ownership;
 
 use crate::catalog::{self, Key};
 use crate::context::Context;
@@ -92,6 +94,7 @@ impl Kind for Users {
 
     async fn count_unmanaged<E: Env>(
         client: &client::Client<E>,
+        _grants: &Grants,
         resources: &[Arc<Resource>],
     ) -> Result<api::UnmanagedStatus, ClientError> {
         let stored = accounts::stored_access(client).await?;
@@ -109,6 +112,15 @@ impl Kind for Users {
 impl InKafka for Users {
     const SURVIVES_BULK_DELETION: bool = false;
     const DELETES: api::Deletable = api::Deletable::Users;
+
+    /// Only the deletion of a principal removes its entry. Any other belongs to a user that Kafka still has.
+    async fn unclaimed_owner_changes<E: Env>(
+        _context: &Context<E>,
+        _client: &client::Client<E>,
+        _unclaimed: BTreeMap<String, Ownership>,
+    ) -> Result<Vec<(String, Option<String>)>, ClientError> {
+        Ok(Vec::new())
+    }
 
     fn needs_ottla(user: &ManagedUser) -> Option<Verdict> {
         user.needs_ottla()

@@ -13,9 +13,13 @@ use client::{
     CreateTopic, NewPartitions, Reassignment, first_error,
 };
 use env::Env;
+use model::retention::Loss;
 use model::{NodeId, PartitionIndex, TopicPartition};
-use plan::kinds::topics::Change;
+use plan::kinds::topics::{Change, DefaultConfigs};
 use plan::objects::topic::Topic;
+
+/// The maximum number of partitions that one request may create, as in Kafka.
+const CREATED_PARTITIONS_MAX: i64 = 10_000;
 
 /// An existing topic with these partitions and their replicas. Its configs come from [`own_configs`].
 ///
@@ -38,6 +42,28 @@ pub fn own_configs(entries: Vec<ConfigEntry>) -> BTreeMap<String, String> {
     own.map(|entry| (entry.name, entry.value.unwrap_or_default())).collect()
 }
 
+/// What the described topic would have without configs of its own. A key whose default is not reported is left out.
+pub fn default_configs(entries: &[ConfigEntry]) -> DefaultConfigs {
+    let relevant = entries.iter().filter(|entry| Loss::ALL.iter().any(|loss| loss.key() == entry.name));
+    relevant.filter_map(|entry| Some((entry.name.clone(), default_value(entry)?))).collect()
+}
+
+fn default_value(entry: &ConfigEntry) -> Option<String> {
+    if !entry.source.is_own() {
+        return entry.value.clone();
+    }
+
+    // A synonym has the value of a broker's key, in the unit of that key.
+    let mut synonyms = entry.synonyms.iter().filter(|(name, ..)| *name != entry.name);
+    let (name, value) = synonyms.find_map(|(name, value, _)| Some((name, value.as_ref()?)))?;
+    let unit_ms: i64 = match name.as_str() {
+        "log.retention.hours" => 3_600_000,
+        "log.retention.minutes" => 60_000,
+        _ => return Some(value.clone()),
+    };
+    Some(value.parse::<i64>().ok()?.saturating_mul(unit_ms).max(-1).to_string())
+}
+
 /// The request for a new topic.
 pub fn creation(name: &str, topic: &Topic) -> CreateTopic {
     CreateTopic {
@@ -47,6 +73,30 @@ pub fn creation(name: &str, topic: &Topic) -> CreateTopic {
         assignments: Vec::new(),
         configs: topic.configs.clone(),
     }
+}
+
+/// Has Kafka check new topics without creating them, and returns the failures.
+pub async fn validate<E: Env>(client: &Client<E>, topics: &[CreateTopic]) -> BTreeMap<String, ClientError> {
+    let uses_default = topics.iter().any(|topic| topic.partition_count.is_none());
+    let default_count = if uses_default { gate::default_partition_count(client).await } else { 1 };
+
+    let mut failures = BTreeMap::new();
+    let mut rest = topics;
+    while !rest.is_empty() {
+        let mut partitions = 0;
+        let fits = rest.iter().take_while(|topic| {
+            partitions += i64::from(topic.partition_count.unwrap_or(default_count));
+            partitions <= CREATED_PARTITIONS_MAX
+        });
+
+        // A topic that is too large for any request is sent alone, and Kafka rejects it.
+        let (now, later) = rest.split_at(fits.count().max(1));
+        rest = later;
+
+        let outcomes = client.create_topics(now, /* validate_only */ true).await;
+        failures.extend(outcomes.into_iter().filter_map(|(name, outcome)| Some((name, outcome.err()?))));
+    }
+    failures
 }
 
 /// Creates topics, and returns the failures.

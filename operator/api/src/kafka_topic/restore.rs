@@ -84,6 +84,6 @@ pub(super) const RULES: &[Rule<TopicRestore>] = &[
     },
 ];
 
-fn is_topic_id(text: &str) -> bool {
+pub(super) fn is_topic_id(text: &str) -> bool {
     text.len() == 22 && has_name_characters(text) && !text.contains('.')
 }

@@ -11,6 +11,9 @@ pub struct UnmanagedStatus {
     /// The topics without a `KafkaTopic`, except internal ones and the read-only copies of links.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topics: Option<NamedCount>,
+    /// Those of `topics` whose `KafkaTopic` was deleted. A resource in the same namespace takes such a topic back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retained_topics: Option<RetainedTopics>,
     /// The users with a password or an ACL, and without a `KafkaUser`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub users: Option<NamedCount>,
@@ -31,6 +34,41 @@ pub struct NamedCount {
     /// The first 50, each shortened to 300 bytes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<String>,
+}
+
+/// The topics that have outlived their `KafkaTopic`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RetainedTopics {
+    /// How many there are.
+    pub count: u32,
+    /// The 50 largest.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub largest: Vec<RetainedTopic>,
+}
+
+/// A topic that has outlived its `KafkaTopic`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RetainedTopic {
+    /// Name of the topic in Kafka.
+    pub name: String,
+    /// Name of the deleted `KafkaTopic`, after its namespace and a slash if that is not the cluster's.
+    pub resource: String,
+    /// The size of all its replicas on the brokers' volumes. Absent if a broker did not report its part.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub size_bytes: Option<i64>,
+}
+
+impl RetainedTopics {
+    /// Counts all of `topics`, and keeps the largest.
+    pub fn new(mut topics: Vec<RetainedTopic>) -> Self {
+        let count = u32::try_from(topics.len()).unwrap_or(u32::MAX);
+        topics.sort_by_key(|topic| std::cmp::Reverse(topic.size_bytes));
+        topics.truncate(NamedCount::NAME_COUNT_MAX);
+        Self { count, largest: topics }
+    }
 }
 
 impl NamedCount {
@@ -58,6 +96,7 @@ impl UnmanagedStatus {
     pub fn or(self, older: Self) -> Self {
         Self {
             topics: self.topics.or(older.topics),
+            retained_topics: self.retained_topics.or(older.retained_topics),
             users: self.users.or(older.users),
             acls: self.acls.or(older.acls),
             suspended_users: self.suspended_users.or(older.suspended_users),

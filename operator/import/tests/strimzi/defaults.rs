@@ -155,5 +155,6 @@ fn topics_of_a_watched_namespace_find_their_cluster() {
         + &document("KafkaTopic", "t", "").replace("metadata: {", "metadata: {namespace: apps, ");
     let [cluster, topic] = &resources(&import(&input))[..] else { panic!("two resources") };
     assert_eq!(cluster["spec"]["topicNamespaces"], json!(["apps"]));
+    assert_eq!(cluster["spec"]["adoptionNamespaces"], json!(["apps"]));
     assert_eq!(topic["spec"]["clusterNamespace"], "kafka");
 }

@@ -4,11 +4,11 @@
 //! is reset. A lower partition count is rejected before anything is changed. The copy of a mirror link keeps what the link
 //! may have set, and a topic keeps its [inherited] configs.
 
+mod adoption;
 mod copy;
 mod external;
 pub mod external_policies;
 pub mod inherited;
-pub mod last_point;
 pub mod previous;
 mod protection;
 mod recorded_owner;
@@ -23,6 +23,7 @@ use model::ErrorCode;
 
 use crate::objects::topic::Topic;
 use crate::rules::tiering;
+pub use adoption::DefaultConfigs;
 pub use copy::CopyOf;
 pub use resource::{FINALIZER, LiveTopic, ManagedTopic, TopicAction, drifted, ready};
 pub use risks::{RISK_KEYS, Risk, risks};

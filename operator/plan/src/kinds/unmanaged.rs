@@ -45,6 +45,7 @@ pub fn users<'a>(stored: &StoredAccess, resources: impl Iterator<Item = &'a Mana
     let is_declared = |acl: &&Acl| user_of(acl).is_some_and(|name| declares_acls.get(name) == Some(&true));
     UnmanagedStatus {
         topics: None,
+        retained_topics: None,
         users: Some(NamedCount::of(users)),
         acls: stored.acls.as_ref().map(|acls| NamedCount::of(acls.iter().filter(|acl| !is_declared(acl)))),
         suspended_users: Some(NamedCount::of(&stored.suspended)),

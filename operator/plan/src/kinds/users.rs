@@ -8,6 +8,7 @@ mod account;
 mod adoption;
 mod cluster;
 mod credentials;
+pub mod departure;
 pub mod existing;
 mod external;
 mod grants;

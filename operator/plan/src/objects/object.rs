@@ -273,6 +273,17 @@ pub(crate) fn controller_reference(kind: &str, name: &str, uid: &str) -> OwnerRe
     }
 }
 
+/// The owner reference that keeps an object for as long as a PVC exists.
+pub(crate) fn volume_reference(pvc: &k8s_openapi::api::core::v1::PersistentVolumeClaim) -> OwnerReference {
+    OwnerReference {
+        api_version: "v1".to_owned(),
+        kind: "PersistentVolumeClaim".to_owned(),
+        name: pvc.metadata.name.clone().unwrap_or_default(),
+        uid: pvc.uid().to_owned(),
+        ..OwnerReference::default()
+    }
+}
+
 /// The command that keeps an object from being deleted with its owners.
 pub(crate) fn remove_owners_command(kind: &str, namespace: &str, name: &str) -> String {
     let patch = json!({"metadata": {"ownerReferences": null}});

@@ -356,6 +356,9 @@ reasons! {
         VolumeNotMounted,
         /// The storage driver [creates no volume](../runbooks/volume-problems.md).
         VolumeNotProvisioned,
+        /// A PVC was deleted, and its volume goes when its pod terminates. [Keep the
+        /// volume](../runbooks/volume-problems.md#a-pvc-is-terminating) before that.
+        VolumeTerminating,
         /// The volumes of a new cluster hold data. The message has the command that [adopts
         /// them](../backup/restore-a-cluster.md#restore-from-volumes-alone).
         WaitingForAdoption,
@@ -432,7 +435,6 @@ reasons! {
         /// PVCs.
         StoppedWithoutBackup,
         /// `spec.state` is `Stopped`, and the pods run until a last recovery point is written, for at most five minutes.
-        /// The deletion of a topic waits with this reason for at most a minute.
         WaitingForBackup,
         /// A new cluster with a backup [does not own its bucket yet](../start/gitops.md#rebuilding-from-git). Its other
         /// resources wait with this reason.
@@ -484,7 +486,11 @@ reasons! {
     }
 
     "Topics" {
-        /// The resource is deleted, and its topic or subject [will be shortly](../concepts/topics.md#deleting-topics).
+        /// The resource would [take its topic back](../concepts/topics.md#removing-and-renaming) with a spec that keeps
+        /// fewer records. Put the topic's values into the spec, or set `adopt: true`.
+        DeletesRecords,
+        /// The resource is deleted, and its topic or subject [will be shortly](../concepts/topics.md#deleting-topics). A
+        /// deleted user has lost its access, and waits a few seconds in case its cluster is pruned with it.
         DeletionDelayed,
         /// The topic is a [link's copy](../concepts/topics.md#copies-of-mirror-links), and keeps values that differ
         /// from the spec. `Ready` stays `True`.
@@ -498,6 +504,9 @@ reasons! {
         /// A restore [holds the topic's retention](../backup/how-it-works.md#retention-after-a-restore), so the topic
         /// grows. `Ready` stays `True`.
         RetentionHeld,
+        /// The topic was deleted, and [the backup still has it](../backup/restore-a-topic.md#a-topic-that-was-created-again).
+        /// Set `spec.restore` to get it back, or `spec.replaces` to go on with a new topic.
+        TopicInBackup,
         /// The topic [holds the state](../concepts/topics.md#topics-that-hold-state) of a schema registry, Kafka
         /// Connect or a link. As an event: it was kept when its resource was deleted.
         TopicProtected,
@@ -778,7 +787,7 @@ reasons! {
         SchemaRegistered,
         /// A subject was [kept](../concepts/schemas.md#deleting) in spite of `deletionPolicy: Delete`.
         SubjectKept,
-        /// A new topic has the name of a deleted one, which [the backup still has](../backup/restore-a-topic.md#a-topic-that-was-created-again).
+        /// The resource declares the name of a deleted topic, which [the backup still has](../backup/restore-a-topic.md#a-topic-that-was-created-again).
         PreviousTopicInBackup,
         /// The topic was deleted in Kafka, and is created again, empty.
         TopicLost,
@@ -786,7 +795,8 @@ reasons! {
         TopicDeleted,
         /// The topic was deleted and recreated directly in Kafka.
         TopicReplaced,
-        /// A deleted `KafkaTopic` has left its topic in Kafka, because a policy has `allowDeletion: false`.
+        /// A deleted `KafkaTopic` has left its topic in Kafka, because a policy has `allowDeletion: false`, or because
+        /// the topic of that name is not the one that it owned.
         TopicRetained,
         /// `storage.autoExpand` expands a PVC that is nearly full, or replaces a larger one.
         VolumeExpanded,

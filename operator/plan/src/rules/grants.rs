@@ -29,6 +29,8 @@ pub struct Grants {
     pub policies: ClusterPolicies,
     /// The namespaces that may have topics; `*` stands for all.
     pub topic_namespaces: Vec<String>,
+    /// Those of them that may adopt any topic; `*` stands for all.
+    pub adoption_namespaces: Vec<String>,
     /// The namespaces that may have users and topics with certain prefixes.
     pub user_namespaces: Vec<UserNamespace>,
     /// The namespaces whose links may use the cluster.
@@ -56,6 +58,7 @@ impl From<&KafkaClusterSpec> for Grants {
             recovery: Recovery::default(),
             policies: spec.into(),
             topic_namespaces: spec.topic_namespaces.clone(),
+            adoption_namespaces: spec.adoption_namespaces.clone(),
             user_namespaces: spec.user_namespaces.clone(),
             mirror_namespaces: spec.mirror_namespaces.clone(),
             super_users: super_users.map(str::to_owned).collect(),
@@ -119,6 +122,7 @@ impl From<&KafkaExternalClusterSpec> for Grants {
             tiering: Tiering::Enabled,
             policies: ClusterPolicies::new(&spec.topic_policies),
             topic_namespaces: spec.topic_namespaces.clone(),
+            adoption_namespaces: spec.adoption_namespaces.clone(),
             user_namespaces: spec.user_namespaces.clone(),
             mirror_namespaces: spec.mirror_namespaces.clone(),
             super_users: reserved.into_iter().map(str::to_owned).collect(),

@@ -5,7 +5,7 @@ mod owning;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub use owners::{Inheritance, Ownership, owner_changes, owner_entry};
+pub use owners::{Inheritance, Ownership, owner_changes, owner_entry, unclaimed_owners};
 pub use owning::{ADOPT, Owning};
 
 use crate::objects::verdict::Verdict;
@@ -31,7 +31,7 @@ pub fn overriding_key(key: &str) -> &str {
 /// The backup and restore of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recovery {
-    /// The UID of the `KafkaCluster`, if its brokers can store owners.
+    /// The UID of the `KafkaCluster`; `None` for an external cluster, whose brokers store no owners.
     pub cluster_uid: Option<String>,
     /// Whether the spec has a backup.
     pub has_backup: bool,

@@ -106,6 +106,12 @@ where
     Object<K>: Owning,
 {
     let observed_at = context.timestamp();
+    for Item { resource, .. } in &items {
+        if let Some(deleted_at) = resource.deleted_at {
+            context.prunes.observe(resource.cluster(), deleted_at, context.env.now());
+        }
+    }
+
     let with_rivals = items.iter().flat_map(|item| item.rivals.iter().chain([&item.resource]));
     let with_rivals: Vec<&Resource<K>> = with_rivals.map(Arc::as_ref).collect();
     let observed = futures::try_join!(
@@ -119,8 +125,10 @@ where
             return items.into_iter().map(|item| (item.resource, Requeue::Failed)).collect();
         }
     };
-    let may_inherit = !unverified.is_empty() || items.iter().any(|item| !item.resource.object.has_claimed());
-    let inheritance = owners::inheritance::<E, Object<K>>(cluster.filter(|_| may_inherit)).await;
+    let heirs =
+        with_rivals.iter().filter(|it| unverified.contains_key(&it.key) || it.object.ownership().is_none());
+    let keys = heirs.map(|heir| heir.object.owner_key()).collect();
+    let inheritance = owners::inheritance::<E, Object<K>>(cluster, keys).await;
     let knows_owners = inheritance.is_some();
     let inheritance = &inheritance.unwrap_or_default();
     // A stopped cluster makes no progress with its restore or its bucket.
@@ -137,7 +145,7 @@ where
         if let Some(verdict) = unverified.get(&resource.key) {
             reports.push(if resource.object.is_deleting {
                 Report::released(resource)
-            } else if inheritance.ownership(&resource.object).is_some() {
+            } else if inheritance.restored_ownership(&resource.object).is_some() {
                 // It has outlived its cluster and the key of its seal, and starts again from what the backup says.
                 let cleared = set_status(context, resource, &K::Status::default()).await;
                 cleared
@@ -177,9 +185,9 @@ where
         let approach = K::approach(&resource.object, state, denial, &others);
         let needs_owners = approach == Approach::Reconcile || !resource.object.has_claimed();
         let approach = match approach {
-            // The owners in the backup decide what a resource without a claim may take, also in order to delete it.
+            // The recorded owners decide what a resource without a claim may take, also in order to delete it.
             Approach::Reconcile | Approach::Delete if !knows_owners && needs_owners => {
-                let message = "failed to read the owners in the restored backup from the brokers; retrying";
+                let message = "failed to read the recorded owners from the brokers; retrying";
                 let verdict = (!resource.object.is_ready())
                     .then(|| Verdict::reconciling(Reason::ClusterNotReady, message));
                 reports.push(Report { verdict, ..Report::unchanged(resource, Requeue::Failed) });

@@ -88,7 +88,7 @@ impl<E: Env, K: Kind> Counting<E, K> {
         let Some(client) = self.cluster.client.as_ref().filter(|_| are_complete) else { return self.key };
         let counting = async {
             check_cluster(client, self.cluster.cluster_id.as_deref()).await?;
-            K::count_unmanaged(client, &self.resources).await
+            K::count_unmanaged(client, &self.cluster.grants, &self.resources).await
         };
 
         match counting.await {

@@ -15,6 +15,7 @@ use plan::objects::verdict::{Approach, Verdict};
 use plan::rules::external::BoundStatus;
 use plan::rules::grants::Grants;
 use plan::rules::managed::{ClusterAvailability, Managed, ManagedSpec, ManagedStatus};
+use plan::rules::recovery::Ownership;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -109,12 +110,13 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
     /// Counts what Kafka has of this kind, and none of a cluster's `resources` declares.
     async fn count_unmanaged<E: Env>(
         _client: &Client<E>,
+        _grants: &Grants,
         _resources: &[Arc<Resource<Self>>],
     ) -> Result<UnmanagedStatus, ClientError> {
         Ok(UnmanagedStatus::default())
     }
 
-    /// Records what the resources of one cluster own, for its backup.
+    /// Records what the resources of one cluster own.
     async fn record_owners<E: Env>(
         _context: &Context<E>,
         _all: &AllResources<E, Self>,
@@ -131,6 +133,15 @@ pub(crate) trait InKafka: Kind<Status: BoundStatus> {
     const SURVIVES_BULK_DELETION: bool;
     /// What an external cluster must allow before [`Self::delete`] is called.
     const DELETES: api::Deletable;
+
+    /// What becomes of the entries of owners that no resource claims any more, by their keys.
+    async fn unclaimed_owner_changes<E: Env>(
+        _context: &Context<E>,
+        _client: &Client<E>,
+        unclaimed: BTreeMap<String, Ownership>,
+    ) -> Result<Vec<(String, Option<String>)>, ClientError> {
+        Ok(unclaimed.into_keys().map(|key| (key, None)).collect())
+    }
 
     /// Why a resource cannot work in an external cluster, if it cannot.
     fn needs_ottla(_object: &Object<Self>) -> Option<Verdict> {

@@ -2,15 +2,16 @@
 //!
 //! This is no part of a batch, because a resource without a finalizer is deleted without one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
+use client::{Client, ClientError};
 use env::Env;
 use model::Instant;
 use plan::objects::outage::Outage;
-use plan::rules::recovery::{Inheritance, Owning, owner_changes};
+use plan::rules::recovery::{Inheritance, Owning, owner_changes, unclaimed_owners};
 
 use super::kind::Object;
 use super::queue::WorkQueue;
@@ -100,7 +101,7 @@ pub(super) async fn run<E: Env, K: Kind>(context: &Context<E>, all: AllResources
     let delay = match recorded.unwrap_or_else(|| Err(anyhow::anyhow!("timed out"))) {
         Ok(()) => INTERVAL,
         Err(error) => {
-            tracing::warn!(kind = K::NAME, cluster = all.key.name, namespace = all.key.namespace, %error, "failed to record the owning resources for the backup; retrying");
+            tracing::warn!(kind = K::NAME, cluster = all.key.name, namespace = all.key.namespace, %error, "failed to record the owning resources; retrying");
             RETRY_BACKOFF
         }
     };
@@ -116,44 +117,77 @@ where
     Object<K>: Owning,
 {
     let ClusterEntry { client: Some(client), grants, cluster_id, .. } = &*all.cluster else { return Ok(()) };
-    let stored = client.describe_resource_owners(Object::<K>::PREFIX).await?;
+    let stored = stored_owners(client, Object::<K>::PREFIX).await?;
     let mut resources: Vec<&Resource<K>> = all.resources.iter().map(Arc::as_ref).collect();
     let unverified = K::unverified(context, &resources).await?;
     resources.retain(|it| !unverified.contains_key(&it.key) && K::denial(&it.object, grants).is_none());
     resources.sort_by_key(|it| (it.object.created_at, &it.key));
 
-    let mut changes = owner_changes(&grants.recovery, &stored, resources.iter().map(|it| &it.object));
-    changes.retain(|(_, owner)| all.is_complete || owner.is_some());
+    let objects = resources.iter().map(|it| &it.object);
+    let mut changes = owner_changes(&grants.recovery, &stored, objects.clone());
+    let unclaimed = unclaimed_owners(&grants.recovery, &stored, objects);
+    if all.is_complete && !unclaimed.is_empty() {
+        changes.extend(K::unclaimed_owner_changes(context, client, unclaimed).await?);
+    }
+
     // The last recovery point of a deleted namespace must still have the owners.
     if changes.is_empty() || scope::is_deleted_in_bulk::<E, K>(context, &all.key).await?.0 {
         return Ok(());
     }
 
     check_cluster(client, cluster_id.as_deref()).await?;
-    client.alter_resource_owners(&changes).await?;
+    match client.alter_resource_owners(&changes).await {
+        // Brokers of 0.5.0 store owners only with a bucket. A resource that returns then needs `spec.adopt`.
+        Err(error) if error.is_refusal() && !grants.recovery.has_backup => {
+            tracing::debug!(kind = K::NAME, cluster = all.key.name, %error, "the brokers store no owners");
+            return Ok(());
+        }
+        outcome => outcome?,
+    }
     tracing::info!(
         kind = K::NAME,
         cluster = all.key.name,
         namespace = all.key.namespace,
         count = changes.len(),
-        "recorded the owning resources for the backup"
+        "recorded the owning resources"
     );
     Ok(())
 }
 
-/// What a restored cluster has inherited; `None` if that cannot be read.
-pub(super) async fn inheritance<E: Env, R: Owning>(cluster: Option<&ClusterEntry<E>>) -> Option<Inheritance> {
-    let Some(cluster) = cluster.filter(|it| it.grants.recovery.is_restored && stores_owners(it)) else {
+/// The entries whose keys start with `prefix`. Brokers before 0.4.0 have none.
+pub(crate) async fn stored_owners<E: Env>(
+    client: &Client<E>,
+    prefix: &str,
+) -> Result<BTreeMap<String, String>, ClientError> {
+    match client.describe_resource_owners(prefix).await {
+        Err(ClientError::Unsupported { .. }) => Ok(BTreeMap::new()),
+        stored => stored,
+    }
+}
+
+/// What the resources with these `keys` inherit; `None` if that cannot be read.
+pub(super) async fn inheritance<E: Env, R: Owning>(
+    cluster: Option<&ClusterEntry<E>>,
+    keys: BTreeSet<String>,
+) -> Option<Inheritance> {
+    let has_entries =
+        |it: &&ClusterEntry<E>| stores_owners(it) && (R::IS_REMEMBERED || it.grants.recovery.is_restored);
+    let (Some(cluster), Some(first), Some(last)) = (cluster.filter(has_entries), keys.first(), keys.last())
+    else {
         return Some(Inheritance::default());
     };
+
+    // One new resource must not cost the entries of thousands.
+    let shared = first.chars().zip(last.chars()).take_while(|(one, other)| one == other);
+    let prefix = String::from_iter(shared.map(|(character, _)| character));
 
     let client = cluster.client.as_ref()?;
     let read = async {
         check_cluster(client, cluster.cluster_id.as_deref()).await?;
-        client.describe_resource_owners(R::PREFIX).await
+        stored_owners(client, &prefix).await
     };
     let stored = read.await.inspect_err(
-        |error| tracing::warn!(%error, "failed to read the owners in a restored backup; retrying"),
+        |error| tracing::info!(%error, "failed to read the recorded owners from the brokers; retrying"),
     );
-    Some(Inheritance::new(&cluster.grants.recovery, stored.ok()?))
+    Some(Inheritance::new::<R>(&cluster.grants.recovery, &stored.ok()?))
 }

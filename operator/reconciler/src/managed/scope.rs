@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Api;
-use kube::core::ObjectMeta;
+use kube::core::{ApiResource, ObjectMeta};
 use plan::rules::managed::ClusterAvailability;
 
 use super::queue::Item;
@@ -113,16 +113,31 @@ pub(crate) async fn is_deleted_in_bulk<E: Env, K: InKafka>(
             found => Some(found?),
         };
     }
-    // An operator with only namespaced permissions cannot read the CRD.
-    let crd = visible(crd)?.filter(|_| K::SURVIVES_BULK_DELETION);
-    if crd.is_some_and(|crd| crd.metadata.deletion_timestamp.is_some()) {
-        return Ok((true, None));
+    if K::SURVIVES_BULK_DELETION {
+        let is_crd_deleted = match crd {
+            Err(kube::Error::Api(status)) if status.code == 403 => {
+                !accepts_new_resources(context, &kind).await?
+            }
+            crd => crd?.is_some_and(|crd| crd.metadata.deletion_timestamp.is_some()),
+        };
+        if is_crd_deleted {
+            return Ok((true, None));
+        }
     }
 
     let is_live = |metadata: &ObjectMeta| metadata.deletion_timestamp.is_none();
     let is_deleted = !namespace.is_some_and(|namespace| is_live(&namespace.metadata))
         || !cluster.as_ref().is_some_and(|cluster| is_live(&cluster.metadata));
     Ok((is_deleted, cluster.and_then(|cluster| Some(cluster.metadata.creation_timestamp?.0))))
+}
+
+/// Whether the API server lists the verb `create` for a kind, which it withdraws while the CRD is being deleted. An operator
+/// with only namespaced permissions cannot read the CRD itself, but discovery needs no permission.
+async fn accepts_new_resources<E: Env>(context: &Context<E>, kind: &ApiResource) -> kube::Result<bool> {
+    let served = context.kube.list_api_group_resources(&kind.api_version).await?.resources;
+    Ok(served
+        .iter()
+        .any(|served| served.name == kind.plural && served.verbs.iter().any(|verb| verb == "create")))
 }
 
 /// Treats a forbidden read as a missing object: the permission was deleted with a namespace, or never granted.

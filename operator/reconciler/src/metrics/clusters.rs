@@ -140,6 +140,9 @@ impl ClusterSeries {
                 export(&self.unmanaged, &[("kind", kind)], found.count.into());
             }
         }
+        if let Some(retained) = unmanaged.retained_topics {
+            export(&self.unmanaged, &[("kind", "retainedTopics")], retained.count.into());
+        }
 
         for listener in &status.listeners {
             if let Some(Ok(time)) =

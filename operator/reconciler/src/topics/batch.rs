@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use admin::clients::Clients;
+use api::KafkaTopicStatus;
 use client::{AttributedTopic, Client, ClientError, CreateTopic, call_separately};
 use env::Env;
 use plan::kinds::topics::inherited::Recorded;
@@ -15,10 +16,10 @@ use plan::{Health, Reason};
 
 use super::inherited::{self, Origins};
 use super::kafka::{self, Described, Found, TopicError};
-use super::{Topics, copies, external, policies, previous, protection, restore, retention_holds};
+use super::{Topics, copies, external, owners, policies, previous, protection, restore, retention_holds};
 use crate::catalog::Key;
 use crate::context::Context;
-use crate::managed::{self, Batch, Requeue, add_finalizer, concurrently};
+use crate::managed::{self, Batch, Requeue, add_finalizer, concurrently, set_status};
 
 type Resource = managed::Resource<Topics>;
 type Report = managed::Report<Topics>;
@@ -59,20 +60,39 @@ pub(super) async fn delete<E: Env>(
         resources.iter().map(|resource| resource.object.topic_name().to_owned()).collect();
     let clients = Clients::before_deletion(client, &names).await;
 
-    let deletions = resources
-        .iter()
-        .zip(&names)
-        .map(|(resource, name)| kafka::delete(client.on_behalf_of(&resource.attribution()), name));
+    // The id is looked up by the name, which the grants have checked. A tenant can write any id into a status.
+    let live: BTreeMap<_, _> = client.describe_topics(&names).await.into_iter().collect();
+    let mut owners = Vec::new();
+    for resource in resources {
+        let topic = &resource.object;
+        match live.get(topic.topic_name()).map(|live| live.as_ref().map(|live| topic.id_to_delete(live.id))) {
+            Some(Ok(Ok(id))) => owners.push((resource, id)),
+            Some(Ok(Err(doubt))) => reports.push(policies::retained(resource, doubt)),
+            Some(Err(error)) => reports.push(not_deleted(resource, error)),
+            None => reports.push(Report::unchanged(resource, Requeue::Failed)),
+        }
+    }
+
+    let deletions = owners.iter().map(|(resource, id)| async move {
+        client.on_behalf_of(&resource.attribution()).delete_topic_by_id(*id).await
+    });
     let outcomes = call_separately(deletions.collect()).await;
-    for (resource, outcome) in resources.into_iter().zip(outcomes) {
+    for ((resource, _), outcome) in owners.into_iter().zip(outcomes) {
         reports.push(match outcome {
             Ok(()) => deleted(resource, &clients),
-            Err(error) if kafka::is_not_found(&error) => Report::released(resource),
-            Err(error) => match TopicError::new(&error, &Topic::from(&resource.object.spec)) {
-                TopicError::Policy(violation) => policies::retained(resource, &violation.message),
-                failure => failed(resource, failure, Brokers::default()),
-            },
+            Err(error) => not_deleted(resource, &error),
         });
+    }
+}
+
+/// The report of a resource whose topic could not be described or deleted.
+fn not_deleted(resource: Arc<Resource>, error: &ClientError) -> Report {
+    if kafka::is_not_found(error) {
+        return Report::released(resource);
+    }
+    match TopicError::new(error, &Topic::from(&resource.object.spec)) {
+        TopicError::Policy(violation) => policies::retained(resource, &violation.message),
+        failure => failed(resource, failure, Brokers::default()),
     }
 }
 
@@ -138,6 +158,7 @@ pub(super) async fn reconcile<E: Env>(
     let origins = Origins { recorded: Some(recorded), ended: copies.ended };
 
     let all = resources.clone();
+    owners::retain_granted(batch, &mut resources, &found, reports);
     let state_topics = protection::retain_harmless(batch, &mut resources, &found, reports).await;
     let resources = restore::reconcile(batch, resources, &found, &origins, reports).await;
     let resources = previous::reconcile(batch, resources, &found, reports).await;
@@ -159,7 +180,10 @@ pub(super) async fn reconcile<E: Env>(
         let live = found.as_ref().map(|found| &found.live);
         let next = match &batch.cluster.grants.external {
             Some(external) => applied.next_in(external, live, batch.observed_at),
-            None => applied.next_with(live, batch.inheritance),
+            None => {
+                let defaults = found.as_ref().map(|found| found.defaults.clone()).unwrap_or_default();
+                applied.next_with(live, &defaults, batch.inheritance)
+            }
         };
         match (next, found) {
             (TopicAction::Keep(drift), Some(found)) => {
@@ -240,7 +264,7 @@ async fn apply<E: Env>(
     mut tasks: Vec<Task>,
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
-    let Batch { context, client, .. } = *batch;
+    let client = batch.client;
     if !tasks.is_empty()
         && let Some(verdict) = policies::wait(batch, cluster).await
     {
@@ -256,7 +280,7 @@ async fn apply<E: Env>(
         policies: Some(&batch.cluster.grants.policies.rules),
     };
     let tasks = validate(client, tasks, brokers, reports).await;
-    let tasks = add_finalizers(context, tasks, reports).await;
+    let tasks = claim(batch, tasks, reports).await;
     execute(client, tasks, brokers, reports).await
 }
 
@@ -319,13 +343,17 @@ async fn validate<E: Env>(
 }
 
 /// Adds the finalizer where it is missing.
-async fn add_finalizers<E: Env>(
-    context: &Context<E>,
-    tasks: Vec<Task>,
-    reports: &mut Vec<Report>,
-) -> Vec<Task> {
+async fn claim<E: Env>(batch: &Batch<'_, E>, tasks: Vec<Task>, reports: &mut Vec<Report>) -> Vec<Task> {
     let own = |task: Task| async move {
-        add_finalizer(context, task.resource).await.map(|resource| Task { resource, ..task })
+        let mut resource = add_finalizer(batch.context, task.resource).await?;
+
+        // For such a resource, only the status can show later that the new topic is its own.
+        let topic = &resource.object;
+        if task.changes.is_none() && !topic.may_adopt(&batch.cluster.grants) {
+            let status = KafkaTopicStatus { creating: true, ..topic.status.clone() };
+            resource = set_status(batch.context, resource, &status).await?;
+        }
+        Ok::<_, Box<Report>>(Task { resource, ..task })
     };
     let owned = concurrently(tasks.into_iter().map(own).collect()).await;
     let mut tasks = Vec::new();
@@ -424,6 +452,10 @@ fn report_found<E: Env>(
     // A topic that loses a leader later stays ready until the cluster's probes confirm an outage.
     if !found.has_leaders && !resource.object.is_ready() {
         return Report { event, ..leaderless(resource, Some(found.live)) };
+    }
+
+    if let Some(verdict) = resource.object.previous_topic_verdict(Some(&found.live)) {
+        return Report { observed: Some(found.live), event, ..previous::report(resource, verdict) };
     }
 
     let mut verdict = verdict.unwrap_or_else(topics::ready);

@@ -83,7 +83,7 @@ pub(super) async fn moved_statuses<E: Env>(
         if let Some(live) = &mut live {
             live.copy_of = copies.found.get(topic.topic_name()).cloned();
         }
-        topic.moved_status(live.as_ref())
+        topic.moved_status(live.as_ref(), &batch.cluster.grants)
     };
     resources.iter().map(status).collect()
 }

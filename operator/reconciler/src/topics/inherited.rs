@@ -12,7 +12,7 @@ use plan::objects::verdict::Verdict;
 
 use super::Topics;
 use super::kafka::{self, Found};
-use crate::managed::{self, Batch, Requeue};
+use crate::managed::{self, Batch, Requeue, stored_owners};
 
 type Resource = managed::Resource<Topics>;
 type Report = managed::Report<Topics>;
@@ -26,15 +26,12 @@ pub(super) struct Origins<'a> {
     pub(super) ended: BTreeMap<String, String>,
 }
 
-/// The entries of all topics. Brokers before 0.4.0 have none.
+/// The entries of all topics.
 pub(super) async fn read<E: Env>(batch: &Batch<'_, E>) -> Result<Recorded, ClientError> {
     if batch.cluster.grants.external.is_some() {
         return Ok(Recorded::new());
     }
-    match batch.client.describe_resource_owners(inherited::PREFIX).await {
-        Err(ClientError::Unsupported { .. }) => Ok(Recorded::new()),
-        stored => Ok(inherited::parse(&stored?)),
-    }
+    Ok(inherited::parse(&stored_owners(batch.client, inherited::PREFIX).await?))
 }
 
 /// Reads the configs of the topics again that have just stopped being copies. Their link may have set a last config after

@@ -5,17 +5,15 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::Violation;
-use client::{Client, ClientError, ConfigEntry, ConfigResource, CreateTopic, RetryClass, first_error};
+use client::{Client, ClientError, ConfigEntry, ConfigResource, CreateTopic, RetryClass};
 use env::Env;
 use model::{ErrorCode, NodeId};
-use plan::kinds::topics::{Change, LiveTopic, RISK_KEYS, refused_by_kafka};
+use plan::kinds::topics::{Change, DefaultConfigs, LiveTopic, RISK_KEYS, refused_by_kafka};
 use plan::objects::topic::Topic;
 
 /// The maximum number of topics per DescribeConfigs request. The response has every config, about 10 kB per topic in
 /// memory.
 const DESCRIBED_MAX: usize = 50;
-/// The maximum number of partitions that one request may create, as in Kafka.
-const CREATED_PARTITIONS_MAX: i64 = 10_000;
 /// How long new partitions may take to get their leaders.
 const LEADER_LIMIT: Duration = Duration::from_secs(5);
 const LEADER_INTERVAL: Duration = Duration::from_millis(10);
@@ -28,6 +26,8 @@ pub(super) struct Found {
     pub(super) has_leaders: bool,
     /// The effective values of the [`RISK_KEYS`], as far as they were read.
     pub(super) risk_configs: BTreeMap<String, String>,
+    /// What a reset of its configs would give it, as far as that was read.
+    pub(super) defaults: DefaultConfigs,
 }
 
 /// What is known of some topics. One that is in neither map does not exist.
@@ -65,6 +65,7 @@ pub(super) async fn describe<E: Env>(client: &Client<E>, names: &[String]) -> Re
                     let risk_configs = risk_configs(&entries);
                     if let Some(found) = found.get_mut(&resource.name) {
                         found.risk_configs = risk_configs;
+                        found.defaults = topic_requests::default_configs(&entries);
                         found.live.topic.configs = topic_requests::own_configs(entries);
                     }
                 }
@@ -129,7 +130,10 @@ async fn partitions<E: Env>(client: &Client<E>, names: &[String]) -> Result<Desc
                     copy_of: None,
                 };
                 let has_leaders = topic.partitions.iter().all(|partition| partition.leader != NodeId::NONE);
-                found.insert(name, Found { live, has_leaders, risk_configs: BTreeMap::new() });
+                found.insert(
+                    name,
+                    Found { live, has_leaders, risk_configs: BTreeMap::new(), defaults: BTreeMap::new() },
+                );
             }
             Err(error) if is_not_found(&error) => {}
             Err(error) if error.is_refusal() => drop(refused.insert(name, error)),
@@ -184,36 +188,14 @@ pub(super) async fn validate<E: Env>(
     client: &Client<E>,
     desired: &[DesiredTopic<'_>],
 ) -> BTreeMap<String, TopicError> {
-    let mut failures = BTreeMap::new();
-    let default_count = if desired.iter().any(|(_, topic)| topic.requested_partitions().is_none()) {
-        gate::default_partition_count(client).await
-    } else {
-        1
+    let creations: Vec<CreateTopic> =
+        desired.iter().map(|(name, topic)| topic_requests::creation(name, topic)).collect();
+    let failures = topic_requests::validate(client, &creations).await;
+
+    let explain = |(name, topic): &DesiredTopic<'_>| {
+        Some(((*name).to_owned(), TopicError::new(failures.get(*name)?, topic)))
     };
-
-    let mut rest = desired;
-    while !rest.is_empty() {
-        let mut partitions = 0;
-        let fits = rest.iter().take_while(|(_, topic)| {
-            partitions += i64::from(topic.requested_partitions().unwrap_or(default_count));
-            partitions <= CREATED_PARTITIONS_MAX
-        });
-
-        // A topic that is too large for any request is sent alone, and Kafka rejects it.
-        let (now, later) = rest.split_at(fits.count().max(1));
-        rest = later;
-
-        let creations: Vec<CreateTopic> =
-            now.iter().map(|(name, topic)| topic_requests::creation(name, topic)).collect();
-        let outcomes = client.create_topics(&creations, /* validate_only */ true).await;
-        for (name, outcome) in outcomes {
-            let topic = now.iter().find(|(desired, _)| *desired == name);
-            if let (Err(error), Some((_, topic))) = (outcome, topic) {
-                failures.insert(name, TopicError::new(&error, topic));
-            }
-        }
-    }
-    failures
+    desired.iter().filter_map(explain).collect()
 }
 
 /// Applies changes to a topic. After a failure it may have been changed in part.
@@ -235,11 +217,6 @@ pub(super) async fn change<E: Env>(
     }
     let altered = topic_requests::alter_configs(client, name, alterations).await;
     grown.and(altered)
-}
-
-/// Deletes a topic.
-pub(super) async fn delete<E: Env>(client: Client<E>, name: &str) -> Result<(), ClientError> {
-    first_error(client.delete_topics(&[name.to_owned()]).await)
 }
 
 impl TopicError {

@@ -13,7 +13,7 @@ use plan::objects::security_names::{REFUSED_SERIALS, refused_certificates};
 use plan::objects::verdict::Verdict;
 use serde_json::json;
 
-use super::Report;
+use super::{Report, Resource};
 use crate::apply::FIELD_MANAGER;
 use crate::catalog::Key;
 use crate::context::Context;
@@ -88,6 +88,34 @@ async fn write<E: Env>(
     };
     update(context, cluster, add_all).await?;
     Ok(added)
+}
+
+/// Refuses the valid certificates of users until they return with their cluster. One that exceeds its tenant's share is
+/// left to [`revoke`], which reports that.
+pub(super) async fn suspend<E: Env>(
+    context: &Context<E>,
+    cluster: &Key,
+    users: &[&Resource],
+) -> kube::Result<()> {
+    let suspend_all = |refused: &mut RefusedList| {
+        for Resource { object: user, .. } in users {
+            for certificate in user.status.certificates.iter().filter(|certificate| !certificate.revoking) {
+                refused.suspend(&user.principal_name(), user.tenant(), certificate);
+            }
+        }
+    };
+    update(context, cluster, suspend_all).await
+}
+
+/// Ends the suspension of a certificate, and returns the list without it.
+pub(super) async fn reinstate<E: Env>(
+    context: &Context<E>,
+    cluster: &Key,
+    principal: &str,
+    serial: &str,
+) -> kube::Result<RefusedList> {
+    update(context, cluster, |refused| refused.reinstate(principal, serial, context.timestamp())).await?;
+    read(context, cluster).await
 }
 
 /// Adds the certificates of a saved list to those that a cluster refuses.

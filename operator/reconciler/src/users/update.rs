@@ -16,6 +16,7 @@ use plan::objects::secret::Secret;
 use plan::objects::verdict::{ResourceEvent, Verdict};
 use plan::rules::recovery::owner_entry;
 
+use super::departure::{self, Arrival};
 use super::seal::Sealer;
 use super::{Report, Resource, catalog_failed, kafka_failed, refused, saved, secrets};
 use crate::managed::{Batch, Requeue, add_finalizer, concurrently, set_status};
@@ -29,6 +30,8 @@ struct Shared<'a, E: Env> {
     sealer: Sealer,
     secret_rules: BatchRules,
     user_counts: Mutex<UserCounts>,
+    /// Returning users take turns, because each may write the one list of refused certificates.
+    arrivals: tokio::sync::Mutex<()>,
 }
 
 /// Makes Kafka and the Secrets match the resources.
@@ -58,7 +61,15 @@ pub(super) async fn reconcile<E: Env>(
     }
     let (sealer, mut reports) = Sealer::new(batch.context, &mut resources).await;
     let user_counts = Mutex::new(batch.user_counts.clone());
-    let shared = Shared { batch, user_counts, catalog, refused, sealer, secret_rules: BatchRules::default() };
+    let shared = Shared {
+        batch,
+        user_counts,
+        catalog,
+        refused,
+        sealer,
+        secret_rules: BatchRules::default(),
+        arrivals: Default::default(),
+    };
 
     resources.sort_by(|one, other| one.object.precedence().cmp(&other.object.precedence()));
     let mut by_principal: BTreeMap<String, Vec<Arc<Resource>>> = BTreeMap::new();
@@ -141,6 +152,14 @@ impl<E: Env> Shared<'_, E> {
             }
         };
 
+        let Arrival { secret: live, refused } = match self.arrive(&resource, live).await {
+            Ok(arrival) => arrival,
+            Err(error) => {
+                let verdict = secrets::failed("take over the Secret that the user has left", &error);
+                return Ok(Report::with_verdict(resource, verdict, Requeue::Failed));
+            }
+        };
+
         let saved = if live.is_some() { Ok(None) } else { saved::read(self.batch, &resource).await };
         let restored = match saved {
             Ok(saved) => saved.map(|saved| saved.restore(user)),
@@ -159,7 +178,7 @@ impl<E: Env> Shared<'_, E> {
             secret,
             password_secret: password_secret.as_ref(),
             secret_rules: &secret_rules,
-            refused: &self.refused,
+            refused: refused.as_ref().unwrap_or(&self.refused),
             now: context.timestamp(),
         };
         let plan = user.plan_with(&facts, self.batch.inheritance);
@@ -171,6 +190,18 @@ impl<E: Env> Shared<'_, E> {
                 self.execute(resource, plan, live.as_ref()).await
             }
             Err(verdict) => Ok(report(resource, verdict)),
+        }
+    }
+
+    /// Settles a Secret that a user has left behind with its cluster. Any other stays as it is.
+    async fn arrive(&self, resource: &Resource, live: Option<Secret>) -> kube::Result<Arrival> {
+        let has_left = |live: &Secret| live.has_left_with_cluster() && !live.owners.contains(&resource.uid);
+        match live {
+            Some(left) if has_left(&left) => {
+                let _turn = self.arrivals.lock().await;
+                departure::arrive(self.batch.context, resource, left).await
+            }
+            secret => Ok(Arrival { secret, refused: None }),
         }
     }
 
@@ -241,8 +272,10 @@ impl<E: Env> Shared<'_, E> {
     /// ends the suspension of a restored certificate. After a failure, the periodic comparison of the owners does it.
     async fn record_owner(&self, resource: &Resource) {
         let Some(entry) = owner_entry(&self.batch.cluster.grants.recovery, &resource.object) else { return };
-        if let Err(error) = self.batch.client.alter_resource_owners(&[entry]).await {
-            tracing::info!(%resource, %error, "failed to record a user's owner for the backup; retrying");
+        if let Err(error) = self.batch.client.alter_resource_owners(&[entry]).await
+            && !error.is_refusal()
+        {
+            tracing::info!(%resource, %error, "failed to record a user's owner; retrying");
         }
     }
 }

@@ -1,9 +1,11 @@
-//! Topic policies and `maxUsers`. Their verdict depends on what exists, because an existing violation may stay.
+//! Topic policies, `maxUsers`, and the mode of an external cluster. Their verdict depends on what exists, because an
+//! existing violation may stay.
 
-use api::DriftMode;
 use api::kafka_mirror_link::{LinkState, Side};
 use api::mirror_worker::state_topic;
+use api::{AnyResource, DriftMode};
 use controller::{DeclaredTopic, resolve_policy_topic};
+use model::retention::Loss;
 use plan::Reason;
 use plan::kinds::connect::ManagedConnect;
 use plan::kinds::topics::ManagedTopic;
@@ -43,18 +45,32 @@ pub(crate) fn findings(old: &Fleet<'_>, new: &Fleet<'_>) -> Vec<Finding> {
     }
 
     all.extend(new.with_kind(Kind::Link).flat_map(|entry| admit_copies(old, new, entry)));
+    let external_clusters = new.with_kind(Kind::ExternalCluster);
+    all.extend(
+        external_clusters.filter(|entry| old.get(&entry.id).is_none()).flat_map(admit_external_cluster),
+    );
     all
 }
 
 /// A topic as the cluster's policies see it.
 pub(crate) fn resolved(cluster: &Cluster<'_>, name: &str, topic: &Topic) -> topic_policy::Topic {
+    resolved_with(cluster, cluster, name, topic)
+}
+
+/// A topic as the cluster's policies see it, with the defaults that another state of the cluster has.
+fn resolved_with(
+    cluster: &Cluster<'_>,
+    defaults: &Cluster<'_>,
+    name: &str,
+    topic: &Topic,
+) -> topic_policy::Topic {
     let declared = DeclaredTopic {
         name,
         partitions: topic.requested_partitions().map(i64::from),
         replicas: topic.replication_factor.map(i64::from),
         configs: &topic.configs,
     };
-    resolve_policy_topic(&cluster.policies, &declared, &cluster.brokers.file)
+    resolve_policy_topic(&cluster.policies, &declared, &defaults.brokers.file)
 }
 
 /// The totals of the existing topics that the change does not delete.
@@ -63,7 +79,7 @@ pub(crate) fn remaining_totals(old: &Fleet<'_>, new: &Fleet<'_>, cluster: &Clust
     for entry in old.members(&cluster.entry.id, Kind::Topic) {
         let name = entry.kafka_name();
         let remains = new.counterpart(entry).is_some()
-            || entry.spec_text("deletionPolicy") == Some("Retain")
+            || entry.spec_text("deletionPolicy").is_none_or(|policy| policy == "Retain")
             || old
                 .external_for(entry)
                 .is_some_and(|cluster| !cluster.spec.allows_deletion(api::Deletable::Topics))
@@ -92,19 +108,39 @@ fn admit_topic(old: &Fleet<'_>, entry: &Entry, cluster: &Cluster<'_>, totals: &m
         .as_ref()
         .map_or_else(|| Topic::from(&resource.spec), |existing| updated(existing, &resource));
 
-    // Both states are resolved with the new defaults, because a changed default is always allowed
-    // and must not look like a change of the topic.
-    let before = existing.map(|topic| resolved(cluster, &name, &topic));
+    // Both states are resolved with the new defaults, because no rule refuses a changed default,
+    // which must not look like a change of the topic.
+    let before = existing.as_ref().map(|topic| resolved(cluster, &name, topic));
     let after = resolved(cluster, &name, &desired);
-    let violations = cluster.policies.check(before.as_ref(), &after, totals);
+    let mut violations = cluster.policies.check_rules(before.as_ref(), &after, totals);
+
+    // Only `allowDeletion` does, so it compares with what the topic has kept so far.
+    let old_cluster = old.all_clusters().find(|old| old.entry.id == cluster.entry.id).unwrap_or(cluster);
+    if let Some(existing) = &existing {
+        let kept = resolved_with(cluster, old_cluster, &name, existing);
+        violations.extend(cluster.policies.check_losses(&kept, &after));
+    }
+    let own_value_of = |topic: &Topic, loss: Loss| topic.configs.get(loss.key()).cloned();
+    let own_values = existing
+        .as_ref()
+        .map(|existing| Loss::ALL.map(|loss| (own_value_of(existing, loss), own_value_of(&desired, loss))));
+    let keeps_own_values = own_values.iter().flatten().all(|(old, new)| old == new);
+    let compares_with_default = own_values.iter().flatten().any(|(old, new)| old.is_some() != new.is_some());
+
     if topic_policy::refusal(&violations).is_none() {
         cluster.policies.count(totals, &name, Usage::growth(before.as_ref(), &after));
     }
 
-    let mut findings = Findings::new(entry);
+    let mut of_topic = Findings::new(entry);
+    let mut of_cluster = Findings::new(cluster.entry);
     for violation in violations {
+        let is_loss = violation.rule == Rule::Deletion;
+        let findings = if is_loss && keeps_own_values { &mut of_cluster } else { &mut of_topic };
+
         let path = violated_field(entry, &violation);
-        if cluster.is_external() && rests_on_default(&desired, &violation) {
+        if cluster.is_external()
+            && (rests_on_default(&desired, &violation) || is_loss && compares_with_default)
+        {
             let message =
                 format!("{violation}; the external cluster may have another default, so set the value");
             findings.unknown(crate::Reason::DependsOnLiveState, &path, message);
@@ -117,6 +153,16 @@ fn admit_topic(old: &Fleet<'_>, entry: &Entry, cluster: &Cluster<'_>, totals: &m
         } else {
             findings.error(Reason::PolicyViolation, &path, violation.to_string());
         }
+    }
+    [of_topic.list, of_cluster.list].concat()
+}
+
+fn admit_external_cluster(entry: &Entry) -> Vec<Finding> {
+    let mut findings = Findings::new(entry);
+    if let Some(AnyResource::KafkaExternalCluster(cluster)) = &entry.resource
+        && !entry.is_unresolved("spec.mode")
+    {
+        findings.violations(Reason::InvalidSpec, cluster.spec.creation_violations());
     }
     findings.list
 }

@@ -13,7 +13,7 @@ use super::Pair;
 use crate::input::{Entry, Kind, is_within};
 
 /// The defaults that the operator applies and the CRDs do not, so that a spec keeps its hash. Other booleans are false.
-const IMPLIED_DEFAULTS: [(Kind, &str, &str); 19] = [
+const IMPLIED_DEFAULTS: [(Kind, &str, &str); 20] = [
     (Kind::Cluster, "spec.durability", "Replication"),
     (Kind::Cluster, "spec.logLevel", "INFO"),
     (Kind::Cluster, "spec.networkPolicy.enabled", "true"),
@@ -23,9 +23,10 @@ const IMPLIED_DEFAULTS: [(Kind, &str, &str); 19] = [
     (Kind::Cluster, "spec.listeners[].service.allocateLoadBalancerNodePorts", "true"),
     (Kind::Cluster, "spec.topicPolicies[].action", "Deny"),
     (Kind::Cluster, "spec.topicPolicies[].allowDeletion", "true"),
+    (Kind::ExternalCluster, "spec.mode", "Manage"),
     (Kind::ExternalCluster, "spec.topicPolicies[].action", "Deny"),
     (Kind::ExternalCluster, "spec.topicPolicies[].allowDeletion", "true"),
-    (Kind::Topic, "spec.deletionPolicy", "Delete"),
+    (Kind::Topic, "spec.deletionPolicy", "Retain"),
     (Kind::User, "spec.authentication.validityDays", "365"),
     (Kind::User, "spec.authentication.renewalDays", "30"),
     (Kind::Link, "spec.networkPolicy.enabled", "inherited"),

@@ -277,7 +277,9 @@ fn topic_fate(fleets: Fleets<'_>, entry: &Entry, successor: Option<&Entry>) -> F
 /// Why the operator would keep a topic whose resource is deleted in this fleet.
 fn topic_protection(fleet: &Fleet<'_>, entry: &Entry) -> Option<String> {
     let Some(mut topic) = entry.topic() else {
-        return (entry.spec_text("deletionPolicy") == Some("Retain"))
+        return entry
+            .spec_text("deletionPolicy")
+            .is_none_or(|policy| policy == "Retain")
             .then(|| "spec.deletionPolicy is Retain".to_owned());
     };
     if fleet.applied_topic(entry).is_none() {

@@ -309,12 +309,14 @@ const CLUSTER: &[Rule] = &[
         AddressesChanged,
         "clients may need another address",
     ),
+    rule(&["topicNamespaces"], GainsItem, GrantChanged, "other namespaces may create topics of any name"),
     rule(
-        &["topicNamespaces"],
+        &["adoptionNamespaces"],
         GainsItem,
         GrantChanged,
-        "other namespaces may declare, adopt and delete topics of any name",
+        "other namespaces may adopt, change and delete any topic that has no KafkaTopic",
     ),
+    plain(&["adoptionNamespaces"]),
     rule(
         &["topicNamespaces", "userNamespaces", "mirrorNamespaces"],
         LosesItem,
@@ -603,6 +605,7 @@ const TOPIC: &[Rule] = &[
         "values that were set directly in Kafka may be replaced",
     ),
     rule(&["restore"], Always, Changed, "it has no effect while the topic exists"),
+    rule(&["replaces"], Always, Changed, "it has an effect only on a deleted topic with that ID"),
     rule(
         &["config.errors.deadletterqueue.group.enable"],
         Was("true"),

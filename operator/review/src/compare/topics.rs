@@ -1,8 +1,12 @@
 //! What the operator does to a topic, assuming that the topic is as its old resource left it.
 
+use std::collections::BTreeMap;
+
 use api::{Deletable, DriftMode, KafkaTopicStatus};
-use plan::kinds::topics::{Change, LiveTopic, ManagedTopic, Risk, TopicAction, partitions};
+use model::retention::Loss;
+use plan::kinds::topics::{Change, DefaultConfigs, LiveTopic, ManagedTopic, Risk, TopicAction, partitions};
 use plan::objects::topic::Topic;
+use plan::rules::recovery::Inheritance;
 
 use super::retention::{self, Effective};
 use super::{Fleets, Lines, Pair, external, limits};
@@ -103,7 +107,21 @@ fn apply(fleets: Fleets<'_>, entries: Pair<&Entry>, before: &Topic, lines: &mut 
         || Ok(resource.clone()),
         |cluster| cluster.state_topics.protect_resource(&resource, Some(before)),
     );
-    let changes = match protected.map_or_else(TopicAction::Refuse, |protected| protected.next(Some(&live))) {
+
+    // Kafka remembers the namespace that owned the topic, unless the cluster is an external one.
+    let is_beside_former = entries.old.id.namespace == entries.new.id.namespace;
+    let next = |protected: ManagedTopic| match fleets.new.own_cluster_for(entries.new) {
+        Some(own) if is_beside_former => protected.take_back(&live, &default_configs(&own.brokers)),
+        _ if fleets.new.external_for(entries.new).is_none() && is_beside_former => {
+            protected.take_back(&live, &DefaultConfigs::new())
+        }
+        _ => {
+            let denial =
+                cluster.and_then(|it| protected.adoption_denial(&live, &it.grants, &Inheritance::default()));
+            denial.map_or_else(|| protected.next(Some(&live)), TopicAction::Refuse)
+        }
+    };
+    let changes = match protected.map_or_else(TopicAction::Refuse, next) {
         TopicAction::Change(changes, _) => changes,
         TopicAction::Keep(_) => Vec::new(),
         TopicAction::Refuse(verdict) => {
@@ -146,6 +164,12 @@ fn apply(fleets: Fleets<'_>, entries: Pair<&Entry>, before: &Topic, lines: &mut 
 
     explain_unapplied(&resource, Pair { old: before, new: &after }, lines);
     Some(after)
+}
+
+fn default_configs(brokers: &Brokers) -> DefaultConfigs {
+    let default =
+        |loss: Loss| Some((loss.key().to_owned(), brokers.topic_value(loss.key(), &BTreeMap::new())?));
+    Loss::ALL.into_iter().filter_map(default).collect()
 }
 
 fn add_growth(from: i32, to: i32, lines: &mut Lines<'_>) {

@@ -17,7 +17,7 @@ fn another_spelling_is_no_change() {
         .set("main", "spec/networkPolicy", "{enabled: true}")
         .set("orders", "spec/config/retention.ms", "'02592000000'")
         .set("orders", "spec/topicName", "orders")
-        .set("orders", "spec/deletionPolicy", "Delete")
+        .set("orders", "spec/deletionPolicy", "Retain")
         .set("billing", "spec/authorization/acls/0/operations", "[Describe, Read]")
         .set("billing", "spec/authorization/acls/0/host", "'*'");
     shop().expect(&new, &[]);

@@ -50,7 +50,7 @@ fn long_markdown_drops_and_counts_the_least_serious_lines() {
         new.0.push(topic.clone());
     }
 
-    let markdown = report::markdown(&shop().plan(&new));
+    let markdown = report::markdown(&shop().deleting("payments").plan(&new));
     assert!(markdown.len() < report::MARKDOWN_BYTES_MAX);
     assert!(markdown.contains("| **data-loss** | `topic payments (shop/main)` |"));
     assert!(markdown.contains(&format!("Not shown: {} safe.", 2000 - markdown.matches("| safe |").count())));

@@ -1,8 +1,24 @@
 //! Resources that leave the manifests, or are renamed.
 
-use crate::repository::{Repository, shop};
+use crate::repository::{self, Repository};
 
 const ANNOTATIONS: &str = "metadata/annotations";
+
+/// The shop, whose topic `orders` is deleted with its resource.
+fn shop() -> Repository {
+    repository::shop().deleting("orders")
+}
+
+#[test]
+fn by_default_a_topic_is_kept_and_a_renamed_resource_takes_it_back() {
+    let old = repository::shop();
+    old.expect(&old.without("orders"), &["safe topic orders …is kept"]);
+    old.expect(&shop(), &["disruptive …a later removal"]);
+
+    let renamed = old.set("orders", "metadata/name", "new").set("new", "spec/topicName", "orders");
+    old.expect(&renamed, &["safe …is kept"]);
+    old.expect(&renamed.set("new", "spec/config", "null"), &["refused …could delete its records", "unknown …retention.ms", "safe"]);
+}
 
 #[test]
 fn the_old_manifest_decides_whether_a_topic_is_kept() {
@@ -17,7 +33,10 @@ fn the_old_manifest_decides_whether_a_topic_is_kept() {
             "safe …Argo CD",
         ),
         (old.set("main", "spec/topicPolicies", "[{name: all, allowDeletion: false}]"), "safe …policy 'all'"),
-        (old.set("orders", "spec", "{cluster: main, topicName: _schemas}"), "safe …holds the state"),
+        (
+            old.set("orders", "spec", "{cluster: main, topicName: _schemas, deletionPolicy: Delete}"),
+            "safe …holds the state",
+        ),
     ] {
         keeping.expect(&keeping.without("orders"), &[cause]);
     }
@@ -47,7 +66,7 @@ fn a_rename_keeps_the_topic_only_under_its_name() {
     old.expect(&prefixed, &["data-loss topic orders", "safe topic new"]);
 
     let same_topic = prefixed.set("new", "spec/topicName", "orders");
-    old.expect(&same_topic, &["refused …spec.adopt", "safe …'new' declares it"]);
+    old.expect(&same_topic, &["safe …'new' declares it"]);
 
     let adopting = same_topic.set("new", "spec/adopt", "true");
     old.expect(&adopting, &["safe …adopt", "safe …'new' declares it"]);

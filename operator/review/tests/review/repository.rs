@@ -34,6 +34,11 @@ impl Repository {
         edited
     }
 
+    /// The topic of the resource `name` is deleted with it.
+    pub fn deleting(&self, name: &str) -> Self {
+        self.set(name, "spec/deletionPolicy", "Delete")
+    }
+
     pub fn without_item(&self, name: &str, path: &str, index: usize) -> Self {
         let mut edited = self.clone();
         edited.object(name).pointer_mut(&format!("/{path}")).unwrap().as_array_mut().unwrap().remove(index);

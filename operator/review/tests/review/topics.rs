@@ -101,7 +101,7 @@ fn a_policy_against_deletions_refuses_untiering() {
 
 #[test]
 fn a_loss_says_whether_the_backup_covers_it() {
-    let old = with_backup();
+    let old = with_backup().deleting("orders");
     old.expect(&old.without("orders"), &["data-loss …the backup covers this for at least 1 d"]);
 
     let excluding = old.set("main", "spec/config/ottla.remote.backup.exclude.topics", "ord*");
@@ -153,7 +153,7 @@ fn an_unknown_cluster_makes_its_defaults_unknown() {
 
 #[test]
 fn an_unresolved_variable_is_unknown_and_hides_no_loss() {
-    let old = shop().set("orders", "spec/partitions", "${PARTITIONS:=6}");
+    let old = shop().deleting("orders").set("orders", "spec/partitions", "${PARTITIONS:=6}");
     old.expect(&old.set("orders", RETENTION, "1"), &["data-loss"]);
     old.expect(&old.without("orders"), &["data-loss"]);
     shop().expect(
@@ -167,7 +167,7 @@ fn an_unresolved_variable_is_unknown_and_hides_no_loss() {
 
 #[test]
 fn live_objects_bring_their_status_and_are_pruned_only_on_request() {
-    let git = shop().only(&["main", "payments"]);
+    let git = shop().only(&["main", "payments"]).deleting("payments");
     let live = git
         .set("main", "metadata/uid", "m")
         .set("payments", "metadata/uid", "u")
@@ -208,5 +208,7 @@ fn a_violation_of_a_policy_may_stay_but_not_grow() {
     let two_more =
         strict.with("KafkaTopic", "a", "{cluster: main}").with("KafkaTopic", "b", "{cluster: main}");
     strict.expect(&two_more, &["refused topic b …policy 'small'", "safe topic a"]);
-    strict.expect(&two_more.without("payments"), &["data-loss", "safe topic a", "safe topic b"]);
+    let instead = two_more.without("payments");
+    strict.expect(&instead, &["refused topic b …policy 'small'", "safe topic a", "safe …is kept"]);
+    strict.deleting("payments").expect(&instead, &["data-loss", "safe topic a", "safe topic b"]);
 }

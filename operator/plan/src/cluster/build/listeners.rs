@@ -23,6 +23,7 @@ use render::ListenerFile;
 use super::bootstrap_services;
 use super::exposure::{self, addresses};
 use crate::cluster::live::listeners::{self, Files, entries, secret_id};
+use crate::cluster::live::ownership::kept_with_volumes;
 use crate::cluster::live::secret_backup;
 use crate::cluster::{Concern, Facts, Problem, owned};
 use crate::objects::ca::{Ca, CaRole};
@@ -92,21 +93,24 @@ pub fn certificate_step(facts: &Facts) -> CertificateStep {
         }
     }
 
+    let mut objects = Vec::from_iter(objects.into_iter().map(|object| owned(facts, object)));
+
+    // A cluster that returns on its volumes must still be trusted by its clients, and accept their certificates.
     for role in CaRole::ALL.into_iter().filter(|role| role.is_needed(&facts.cluster)) {
         match ca_secrets(facts, role, now, &stored, &mut step.problems) {
-            Ok(secrets) => objects.extend(secrets.into_iter().map(Object::from)),
+            Ok(secrets) => objects.extend(secrets.into_iter().map(|secret| kept_with_volumes(facts, secret))),
             Err(problem) => step.problems.push(problem),
         }
     }
 
     if let Some(id) = token_key::id(facts) {
         match token_key::desired(facts, &id, &stored) {
-            Ok(secret) => objects.push(secret.into()),
+            Ok(secret) => objects.push(owned(facts, secret)),
             Err(problem) => step.problems.push(problem),
         }
     }
 
-    step.objects = objects.into_iter().map(|object| (object.id(), owned(facts, object))).collect();
+    step.objects = objects.into_iter().map(|object| (object.id(), object)).collect();
     step.problems.iter_mut().for_each(|problem| problem.concern = Concern::Certificates);
     step
 }

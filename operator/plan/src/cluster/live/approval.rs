@@ -54,6 +54,7 @@ pub(in crate::cluster) fn hash(facts: &Facts) -> String {
         fields.remove("changes");
         fields.remove("paused");
         fields.remove("topicNamespaces");
+        fields.remove("adoptionNamespaces");
         fields.remove("topicPolicies");
         fields.remove("userNamespaces");
         fields.remove("mirrorNamespaces");

@@ -8,7 +8,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use super::listeners::ROUTE_VERSIONS;
 use crate::cluster::{Concern, Facts, Problem};
 use crate::objects::labels::CLUSTER;
-use crate::objects::object::{Object, ObjectExt, TypedObject, controller_reference};
+use crate::objects::object::{Object, ObjectExt, TypedObject, controller_reference, volume_reference};
 use crate::{Kind, ObjectId, Reason};
 
 /// The owner of an object.
@@ -29,15 +29,19 @@ pub fn owner(facts: &Facts, live: &impl ObjectExt) -> Owner {
     if live.is_owned_by(&facts.uid) {
         return Owner::Us;
     }
+
+    // A CA is kept by the cluster's volumes, whether or not the garbage collector has removed its former owner yet.
+    let is_labelled = live.label("app.kubernetes.io/managed-by") == Some("ottla-operator")
+        && live.label(CLUSTER) == Some(name);
+    if is_labelled && owners.iter().any(|owner| owner.kind == "PersistentVolumeClaim") {
+        return Owner::Us;
+    }
     if owners.iter().any(|owner| owner.kind == "KafkaCluster" && owner.name == *name) {
         return Owner::Former;
     }
-    // Orphaned by a non-cascading deletion of the cluster.
 
-    let is_orphan = owners.is_empty()
-        && live.label("app.kubernetes.io/managed-by") == Some("ottla-operator")
-        && live.label(CLUSTER) == Some(name);
-    if is_orphan { Owner::Us } else { Owner::Other }
+    // Orphaned by a non-cascading deletion of the cluster.
+    if is_labelled && owners.is_empty() { Owner::Us } else { Owner::Other }
 }
 
 impl Facts {
@@ -154,6 +158,15 @@ pub(in crate::cluster) fn owned(facts: &Facts, object: impl Into<Object>) -> Obj
     metadata.namespace.clone_from(&facts.cluster.metadata.namespace);
     metadata.owner_references = Some(vec![owner_reference(facts)]);
     facts.workload_settings().add_metadata(metadata);
+    object
+}
+
+/// Like [`owned`], but the cluster's PVCs own the object too. Kubernetes deletes it only once all its owners are gone.
+pub(in crate::cluster) fn kept_with_volumes(facts: &Facts, object: impl Into<Object>) -> Object {
+    let volumes = super::pvcs::all(facts).filter(|pvc| !is_being_deleted(facts, pvc.object));
+    let mut object = owned(facts, object);
+    let owners = object.meta_mut().owner_references.get_or_insert_default();
+    owners.extend(volumes.map(|pvc| volume_reference(pvc.object)));
     object
 }
 

@@ -149,9 +149,7 @@ pub fn grants(facts: &Facts) -> Grants {
     let restore = restore::status(facts);
     let allows_workers = facts.cluster.metadata.annotations.get(ALLOW_WORKERS).is_some_and(|it| it == "true");
     grants.recovery = Recovery {
-        cluster_uid: (remote::feature_level(facts) > Some(0)
-            || restore.is_some() && remote::feature_level(facts).is_none())
-        .then(|| facts.uid.clone()),
+        cluster_uid: Some(facts.uid.clone()),
         has_backup: facts.cluster.spec.has_backup(),
         is_restored: restore.is_some(),
         is_unfinished: restore.as_ref().is_some_and(|it| !it.is_complete()),

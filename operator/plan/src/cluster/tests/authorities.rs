@@ -4,6 +4,7 @@ use p12_keystore::{KeyStore, Pkcs12ImportPolicy};
 
 use super::security::{MUTUAL, SCRAM, cluster};
 use super::*;
+use crate::objects::object::ObjectExt;
 use crate::objects::pki::{self, CertificateInfo};
 
 const DAY: i64 = 24 * 60;
@@ -137,4 +138,21 @@ fn a_corrupt_ca_is_reported_and_not_replaced() {
     world.after_minutes(1);
     assert_eq!(world.health(), "False InvalidCertificate Stalled");
     assert_eq!((world.published(), world.presented()), (published, presented));
+}
+
+#[test]
+fn the_cas_stay_as_long_as_the_volumes_and_serve_a_cluster_that_returns() {
+    let mut world = World::serving(cluster(MUTUAL, ""));
+    world.after_minutes(0);
+    let (listener_ca, old_clients_ca) = (world.published(), clients_ca(&world.facts).unwrap());
+
+    for name in ["demo-cluster-ca", "demo-cluster-ca-cert", "demo-clients-ca", "demo-clients-ca-cert"] {
+        let secret = &world.facts.objects[&ObjectId::new(Kind::Secret, name)];
+        let kinds = Vec::from_iter(secret.owners().iter().map(|owner| owner.kind.as_str()));
+        assert!(kinds.starts_with(&["KafkaCluster", "PersistentVolumeClaim"]), "{name}: {kinds:?}");
+    }
+
+    world.facts.uid = "the UID of the returning cluster".to_owned();
+    assert_eq!(clients_ca(&world.facts).unwrap().certificate, old_clients_ca.certificate);
+    assert_eq!(world.published(), listener_ca);
 }

@@ -89,8 +89,10 @@ fn only_an_owner_an_adopter_or_the_owner_in_the_backup_resets_configs() {
     let original = Recovery { cluster_uid: Some("one".to_owned()), has_backup: true, ..Recovery::default() };
     let stored = owner_changes(&original, &BTreeMap::new(), [&as_owner(&new)]);
     let restored = Recovery { cluster_uid: Some("two".to_owned()), is_restored: true, ..original };
-    let inheritance =
-        Inheritance::new(&restored, stored.into_iter().map(|(key, owner)| (key, owner.unwrap())).collect());
+    let inheritance = Inheritance::new::<ManagedGroup>(
+        &restored,
+        &stored.into_iter().map(|(key, owner)| (key, owner.unwrap())).collect(),
+    );
     assert!(new.adoption_refusal(&changes, &inheritance).is_none());
     assert!(inheritance.refusal(&group("kafka", "g", json!({})), std::iter::empty()).is_some());
 }

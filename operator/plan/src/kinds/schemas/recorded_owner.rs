@@ -20,8 +20,8 @@ impl Owning for ManagedSchema {
         self.has_claimed().then(|| self.as_owner())
     }
 
-    fn is_named_by(&self, owner: &Ownership) -> bool {
-        self.has_name_of(owner)
+    fn identity(&self) -> Ownership {
+        self.as_owner()
     }
 
     fn takes_existing(&self) -> bool {

@@ -13,6 +13,7 @@ use super::{Change, LiveTopic, ManagedTopic, TopicAction};
 use crate::Reason;
 use crate::objects::verdict::Verdict;
 use crate::rules::external::{self, External};
+use crate::rules::grants::Grants;
 
 /// After this many reverts within the window, the operator leaves a topic to the other manager.
 const REVERTS_MAX: usize = 3;
@@ -89,7 +90,11 @@ impl ManagedTopic {
     ///
     /// # Errors
     /// Why it cannot move yet.
-    pub fn moved_status(&self, live: Option<&LiveTopic>) -> Result<KafkaTopicStatus, Verdict> {
+    pub fn moved_status(
+        &self,
+        live: Option<&LiveTopic>,
+        grants: &Grants,
+    ) -> Result<KafkaTopicStatus, Verdict> {
         let name = self.topic_name();
         let Some(live) = live else {
             // An empty topic would keep a link from copying the records.
@@ -103,6 +108,11 @@ impl ManagedTopic {
             return Err(
                 self.move_pending(&format!("mirror link '{}' has promoted the topic '{name}'", copy.link))
             );
+        }
+        // An external cluster beside this one is its administrator's. Any other proves nothing about this topic.
+        let left = self.status.external_cluster.as_ref();
+        if !self.may_adopt(grants) && left.is_none_or(|left| left.namespace != self.cluster_namespace()) {
+            return Err(self.never_owned(grants));
         }
         if !self.spec.adopt {
             let message = format!(

@@ -1,8 +1,11 @@
-//! The deleted topic whose name a new one has, as after a prune that was reverted. The new topic is empty, so its status
-//! says that the backup has the old one, and how to get it.
+//! The deleted topic whose name a resource declares, as after a deletion by mistake.
 //!
-//! Searching the backup reads every recovery point, which is too slow to do for each new topic. So the id of a topic is
-//! recorded in Kafka before the topic is deleted, and the backup is searched only for recorded ids.
+//! An empty topic that is `Ready` would let the backup's copy expire unnoticed. So while the backup may have the deleted
+//! topic, no new one is created and the resource is not ready, until its spec chooses between `restore` and `replaces`.
+//! Once no backup has it, the status says that the topic is a new one.
+//!
+//! Searching the backup reads every recovery point, which is too slow to do for each new topic. So it is searched only for
+//! an id that the status, the entry of the topic's owner, or an entry of a deleted topic has.
 
 use std::collections::BTreeMap;
 
@@ -13,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::{LiveTopic, ManagedTopic};
 use crate::Reason;
 use crate::objects::verdict::{ResourceEvent, Verdict};
+use crate::rules::recovery::{Inheritance, Owning};
 
 /// How the keys of the entries among the resource owners begin. The topic's name follows.
 pub const PREFIX: &str = "deleted-topic/";
@@ -44,18 +48,22 @@ impl DeletedTopics {
         Self(stored.iter().filter_map(entry).collect())
     }
 
-    /// The changes that record the topics of these resources as deleted, and forget the oldest deletions.
-    pub fn record(&self, resources: &[&ManagedTopic], now: Timestamp) -> Vec<(String, Option<String>)> {
+    /// The id of the deleted topic with this name.
+    pub fn id(&self, topic: &str) -> Option<&str> {
+        self.0.get(topic).map(|entry| entry.topic_id.as_str())
+    }
+
+    /// The changes that record these topic ids by name, and forget the oldest deletions.
+    pub fn record(&self, ids: BTreeMap<String, String>, now: Timestamp) -> Vec<(String, Option<String>)> {
         let mut changes = BTreeMap::new();
         let mut oldest = Vec::from_iter(&self.0);
         oldest.sort_by_key(|(_, entry)| entry.deleted_at);
-        let excess = (self.0.len() + resources.len()).saturating_sub(ENTRY_COUNT_MAX);
+        let excess = (self.0.len() + ids.len()).saturating_sub(ENTRY_COUNT_MAX);
         changes.extend(oldest.into_iter().take(excess).map(|(name, _)| Self::forget(name)));
 
-        for resource in resources {
-            let Some(topic_id) = resource.status.topic_id.clone() else { continue };
+        for (name, topic_id) in ids {
             let entry = serde_json::json!(Entry { topic_id, deleted_at: now.as_second() });
-            changes.insert(format!("{PREFIX}{}", resource.topic_name()), Some(entry.to_string()));
+            changes.insert(format!("{PREFIX}{name}"), Some(entry.to_string()));
         }
         changes.into_iter().collect()
     }
@@ -69,32 +77,46 @@ impl DeletedTopics {
 /// Whether the backup is to be searched for the topic now.
 pub fn is_check_due(previous: &PreviousTopicStatus, now: Timestamp) -> bool {
     let checked_at = previous.checked_at.as_ref().and_then(|time| time.parse().ok());
-    checked_at.is_none_or(|checked_at| now.duration_since(checked_at).abs() >= CHECK_INTERVAL)
+    !previous.lost
+        && checked_at.is_none_or(|checked_at| now.duration_since(checked_at).abs() >= CHECK_INTERVAL)
+}
+
+/// A deleted topic that no backup has.
+pub fn lost(topic_id: String) -> PreviousTopicStatus {
+    PreviousTopicStatus { topic_id, lost: true, ..PreviousTopicStatus::default() }
 }
 
 impl ManagedTopic {
-    /// Whether the topic in the status was deleted directly in Kafka. `live` is the one that has its name now.
-    pub fn has_lost_topic(&self, live: Option<&LiveTopic>) -> bool {
-        self.status.topic_id.as_ref().is_some_and(|id| live.is_none_or(|live| live.id != *id))
-    }
-
-    /// The deleted topic that had the name before `live`, or before the topic that is about to be created.
+    /// The deleted topic that had the name before `live`, or before the topic that is about to be created, unless the
+    /// spec has dealt with it.
     pub fn previous_topic(
         &self,
         live: Option<&LiveTopic>,
         deleted: &DeletedTopics,
+        inheritance: &Inheritance,
     ) -> Option<PreviousTopicStatus> {
-        let topic_id = if self.has_lost_topic(live) {
-            self.status.topic_id.clone()?
-        } else {
-            deleted.0.get(self.topic_name())?.topic_id.clone()
-        };
-
-        // A restore is the user's answer already. The ids are equal if a policy has refused the deletion.
-        if self.status.restore.is_some() || live.is_some_and(|live| live.id == topic_id) {
+        // A restore has brought records back, and a link gets its copy's records from the source.
+        if self.status.restore.is_some() || live.is_some_and(|live| live.copy_of.is_some()) {
             return None;
         }
-        let stored = self.status.previous_topic.as_deref().filter(|stored| stored.topic_id == topic_id);
+
+        let stored = self.status.previous_topic.as_deref();
+        let last_id =
+            self.status.topic_id.as_deref().or_else(|| inheritance.owner(&self.owner_key())?.topic_id());
+
+        // A topic that may be in the backup comes first. Otherwise the deletion of an empty topic, which a producer has
+        // created in its place, would hide it.
+        let ids = [
+            stored.filter(|stored| !stored.lost).map(|stored| stored.topic_id.as_str()),
+            deleted.id(self.topic_name()),
+            last_id,
+            stored.map(|stored| stored.topic_id.as_str()),
+        ];
+        let is_open =
+            |id: &&str| self.spec.replaces.as_deref() != Some(*id) && live.is_none_or(|live| live.id != *id);
+        let topic_id = ids.into_iter().flatten().find(is_open)?.to_owned();
+
+        let stored = stored.filter(|stored| stored.topic_id == topic_id);
         Some(stored.cloned().unwrap_or(PreviousTopicStatus { topic_id, ..PreviousTopicStatus::default() }))
     }
 
@@ -111,107 +133,58 @@ impl ManagedTopic {
         let event = found.map(|previous| ResourceEvent {
             is_warning: true,
             reason: Reason::PreviousTopicInBackup,
-            note: format!("topic '{}' {}", self.topic_name(), self.describe_previous(previous)),
+            note: format!("topic '{}' was deleted, and {}", self.topic_name(), describe_backup(previous)),
         });
         (KafkaTopicStatus { previous_topic: previous.map(Box::new), ..self.status.clone() }, event)
     }
 
-    /// Adds the previous topic to the verdict on a ready one.
-    pub fn explain_previous_topic(&self, verdict: &mut Verdict) {
-        if let Some(previous) = &self.status.previous_topic {
-            verdict.message += &format!("; it {}", self.describe_previous(previous));
+    /// Why the resource is not ready while the backup may have its previous topic. If `live` is `None`, that also keeps
+    /// it from creating a topic.
+    pub fn previous_topic_verdict(&self, live: Option<&LiveTopic>) -> Option<Verdict> {
+        let previous = self.status.previous_topic.as_ref().filter(|previous| !previous.lost)?;
+        let name = self.topic_name();
+        let id = &previous.topic_id;
+        let backup = describe_backup(previous);
+
+        let message = match live {
+            None => format!(
+                "the topic '{name}' was deleted, and {backup}: to get its records back, set spec.restore to \
+                 {{topicId: \"{id}\"}}; for a new, empty topic, set spec.replaces to \"{id}\""
+            ),
+            Some(_) => format!(
+                "the topic '{name}' is a new one: the previous one was deleted, and {backup}; to get that back, set \
+                 spec.restore to {{topicId: \"{id}\"}} and then delete the new topic and its records with 'ottla topics \
+                 delete {name}'; to keep the new topic, set spec.replaces to \"{id}\""
+            ),
+        };
+
+        if previous.checked_at.is_none() {
+            return Some(Verdict::reconciling(Reason::TopicInBackup, message));
         }
+        Some(Verdict::stalled(Reason::TopicInBackup, message))
     }
 
-    fn describe_previous(&self, previous: &PreviousTopicStatus) -> String {
-        let backup = match &previous.point {
-            Some(point) => format!("which the backup has until recovery point {point} expires"),
-            None => "which the backup may have, although that could not be checked".to_owned(),
-        };
-        format!(
-            "replaces a deleted topic, {backup}: to get that back, set spec.restore to {{topicId: \"{}\"}} and then delete \
-             the new topic and its records with 'ottla topics delete {}', or restore it under another name",
-            previous.topic_id,
-            self.topic_name()
-        )
+    /// Adds to the verdict on a ready topic that it replaces a lost one.
+    pub fn explain_previous_topic(&self, verdict: &mut Verdict) {
+        if let Some(previous) = self.status.previous_topic.as_ref().filter(|previous| previous.lost) {
+            verdict.message += &format!("; it {}", describe_lost(&previous.topic_id));
+        }
+    }
+}
+
+/// What a topic that replaces a lost one is, as the predicate of a sentence.
+pub fn describe_lost(topic_id: &str) -> String {
+    format!(
+        "is a new topic: the previous one (ID {topic_id}) was deleted, and no backup has any of its records"
+    )
+}
+
+fn describe_backup(previous: &PreviousTopicStatus) -> String {
+    match &previous.point {
+        Some(point) => format!("the backup has it until recovery point {point} expires"),
+        None => "the backup may have it, although that could not be checked".to_owned(),
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::kinds::topics::ready;
-    use crate::objects::topic::Topic;
-
-    fn resource(name: &str, topic_id: Option<&str>) -> ManagedTopic {
-        ManagedTopic {
-            namespace: "ns".to_owned(),
-            name: name.to_owned(),
-            created_at: 0,
-            generation: 1,
-            is_deleting: false,
-            has_finalizer: true,
-            request: None,
-            spec: api::from_yaml("{cluster: demo}").unwrap(),
-            status: KafkaTopicStatus { topic_id: topic_id.map(str::to_owned), ..Default::default() },
-        }
-    }
-
-    fn live(id: &str) -> LiveTopic {
-        LiveTopic { id: id.to_owned(), topic: Topic::default(), copy_of: None }
-    }
-
-    fn after_deleting(resources: &[&ManagedTopic]) -> DeletedTopics {
-        let changes = DeletedTopics::default().record(resources, Timestamp::UNIX_EPOCH);
-        DeletedTopics::new(&changes.into_iter().map(|(key, text)| (key, text.unwrap())).collect())
-    }
-
-    #[test]
-    fn only_another_topic_of_the_same_name_is_a_previous_one() {
-        let deleted = after_deleting(&[&resource("orders", Some("old"))]);
-        for (name, known_id, live_id, expected) in [
-            ("orders", None, None, Some("old")),
-            ("orders", Some("new"), Some("new"), Some("old")),
-            ("orders", None, Some("old"), None),
-            ("payments", None, None, None),
-            ("payments", Some("lost"), None, Some("lost")),
-        ] {
-            let previous = resource(name, known_id).previous_topic(live_id.map(live).as_ref(), &deleted);
-            assert_eq!(
-                previous.map(|it| it.topic_id).as_deref(),
-                expected,
-                "{name} {known_id:?} {live_id:?}"
-            );
-        }
-    }
-
-    #[test]
-    fn the_backup_is_said_to_have_the_topic_only_after_a_check() {
-        let mut topic = resource("orders", Some("new"));
-        let mut report = |point: Option<&str>| {
-            let point = point.map(str::to_owned);
-            let previous = PreviousTopicStatus { topic_id: "old".to_owned(), point, checked_at: None };
-            let (status, event) = topic.with_previous_topic(Some(previous));
-            topic.status = status;
-
-            let mut verdict = ready();
-            topic.explain_previous_topic(&mut verdict);
-            assert!(verdict.message.contains(r#"{topicId: "old"}"#), "{verdict:?}");
-            (verdict.message.contains("the backup has"), event.is_some())
-        };
-        assert_eq!(report(None), (false, false));
-        assert_eq!(report(Some("point")), (true, true));
-        assert_eq!(report(Some("point")), (true, false));
-    }
-
-    #[test]
-    fn the_oldest_deletion_is_forgotten_first() {
-        let all =
-            Vec::from_iter((0..ENTRY_COUNT_MAX).map(|index| resource(&format!("t{index}"), Some("id"))));
-        let mut deleted = after_deleting(&Vec::from_iter(&all));
-        deleted.0.get_mut("t7").unwrap().deleted_at = -1;
-
-        let changes = deleted.record(&[&resource("orders", Some("id"))], Timestamp::UNIX_EPOCH);
-        assert_eq!(changes[1..], [DeletedTopics::forget("t7")]);
-    }
-}
+mod tests;

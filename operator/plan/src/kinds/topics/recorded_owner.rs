@@ -1,12 +1,13 @@
-//! What a `KafkaTopic` records as its own, so that it owns the same after a restore.
+//! What a `KafkaTopic` records as its own, so that it owns the same when it returns, or after a restore.
 
-use super::{LiveTopic, ManagedTopic, TopicAction};
+use super::ManagedTopic;
 use crate::Reason;
-use crate::rules::recovery::{Inheritance, Ownership, Owning};
+use crate::rules::recovery::{Ownership, Owning};
 
 impl Owning for ManagedTopic {
     const PREFIX: &str = "topic/";
     const TAKEN: Reason = Reason::TopicTaken;
+    const IS_REMEMBERED: bool = true;
 
     fn owner_key(&self) -> String {
         format!("{}{}", Self::PREFIX, self.topic_name())
@@ -22,20 +23,7 @@ impl Owning for ManagedTopic {
         Some(Ownership { topic_id: Some(id), inherited_config, ..self.as_owner() })
     }
 
-    fn is_named_by(&self, owner: &Ownership) -> bool {
-        self.has_name_of(owner)
-    }
-}
-
-impl ManagedTopic {
-    /// Like [`Self::next`], but it adopts the very topic that it owned in the backup.
-    pub fn next_with(&self, live: Option<&LiveTopic>, inheritance: &Inheritance) -> TopicAction {
-        let owned = inheritance.ownership(self).and_then(|owner| owner.topic_id.as_ref());
-        if live.is_none_or(|live| owned != Some(&live.id)) {
-            return self.next(live);
-        }
-        let mut adopting = self.clone();
-        adopting.spec.adopt = true;
-        adopting.next(live)
+    fn identity(&self) -> Ownership {
+        self.as_owner()
     }
 }

@@ -49,7 +49,7 @@ mod tests {
     }
 
     fn topic() -> ManagedTopic {
-        let manifest = "{apiVersion: v, kind: k, metadata: {name: orders}, spec: {cluster: demo}}";
+        let manifest = "{apiVersion: v, kind: k, metadata: {name: orders}, spec: {cluster: demo, deletionPolicy: Delete}}";
         ManagedTopic::declared(&api::from_yaml(manifest).unwrap())
     }
 

@@ -1,8 +1,9 @@
 //! The plan for one `KafkaTopic`: which resource owns the topic, what blocks it, and its status.
 //!
 //! A resource owns its topic while it has the [`FINALIZER`]. The finalizer is added before the topic is created, and only
-//! if Kafka has no topic of that name or the spec adopts it. It is removed once the topic is deleted. So the operator can
-//! be killed between any two steps: a resource with the finalizer continues, and one without it has changed nothing yet.
+//! if Kafka has no topic of that name or the resource [may take it](super::adoption). It is removed when the resource is
+//! deleted, and after its topic under `deletionPolicy: Delete`. So the operator can be killed between any two steps: a
+//! resource with the finalizer continues, and one without it has changed nothing yet.
 //!
 //! `kubectl replace` drops the finalizer but not the status. A resource whose status has the id of the topic in Kafka
 //! therefore gets the finalizer back.
@@ -167,8 +168,8 @@ impl ManagedTopic {
     ) -> Approach {
         let mut rivals = rivals.into_iter();
         if self.is_deleting {
-            let is_successor =
-                |rival: &ManagedTopic| !rival.is_deleting && rival.topic_name() == self.topic_name();
+            // A rival that is being deleted counts too: a rename that is reverted at once deletes both resources.
+            let is_successor = |rival: &ManagedTopic| rival.topic_name() == self.topic_name();
             return self.approach_deletion(cluster, denial.is_some(), rivals.any(is_successor));
         }
 
@@ -361,6 +362,11 @@ impl ManagedTopic {
         Verdict::reconciling(Reason::ClusterNotReady, message)
     }
 
+    /// Whether the resource is the owner of `live` already.
+    pub(super) fn owns(&self, live: &LiveTopic) -> bool {
+        self.has_finalizer || self.status.topic_id.as_ref() == Some(&live.id)
+    }
+
     /// The second step. `live` is the topic in Kafka, if it exists.
     pub fn next(&self, live: Option<&LiveTopic>) -> TopicAction {
         let name = self.topic_name();
@@ -369,13 +375,12 @@ impl ManagedTopic {
                 is_warning: true,
                 reason: Reason::TopicLost,
                 note: format!(
-                    "topic '{name}' was deleted directly in Kafka and has been recreated; its records are lost, unless a \
-                     backup has the topic ID {id}"
+                    "topic '{name}' (ID {id}) was deleted directly in Kafka, and a new, empty one has been created"
                 ),
             }));
         };
 
-        let is_owner = self.has_finalizer || self.status.topic_id.as_ref() == Some(&live.id);
+        let is_owner = self.owns(live);
         if !is_owner && !self.spec.adopt {
             let message = format!(
                 "Kafka has a topic '{name}' that this resource did not create: set spec.adopt to true to adopt it \
@@ -465,7 +470,7 @@ impl ManagedTopic {
             inherited_config: self.inherited_keys_after(verdict),
             inherited_from_link: before.inherited_from_link.clone(),
             previous_topic: before.previous_topic.clone(),
-            backup_before_deletion: before.backup_before_deletion.clone(),
+            creating: before.creating && seen.is_none(),
             external_cluster: before.external_cluster.clone(),
             reverted_at: before.reverted_at.clone(),
         }

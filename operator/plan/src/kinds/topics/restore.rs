@@ -39,7 +39,7 @@ pub struct RestoreFacts<'a> {
     pub restore: Option<&'a LiveRestore>,
     /// The grants of the cluster.
     pub grants: &'a Grants,
-    /// The owners in the backup from which the whole cluster was restored.
+    /// The recorded owners.
     pub inheritance: &'a Inheritance,
 }
 
@@ -196,9 +196,9 @@ impl ManagedTopic {
             former.inherited_config.clone()
         } else if self.is_blocked_by(live, facts) {
             return self.keeping_status(RestoreAction::Release(Some(self.name_in_use())));
-        } else if let Some(renamed) = facts.inheritance.other_owner(self).filter(is_of_topic) {
+        } else if let Some(other) = facts.inheritance.other_owner(self).filter(is_of_topic) {
             // A point of 0.4.0 has the keys only in the entry of their owner.
-            renamed.inherited_config.clone()
+            other.inherited_config.clone()
         } else if self.spec.restore.is_some() || facts.restore.is_some() {
             self.unnamed_keys(live)
         } else {

@@ -91,7 +91,7 @@ impl ManagedUser {
         self.plan_with(facts, &Inheritance::default())
     }
 
-    /// Like [`Self::plan`], but the resource gets back the parts that it owned in the backup.
+    /// Like [`Self::plan`], but the resource gets back the parts that Kafka has recorded for it.
     ///
     /// # Errors
     /// The reason why nothing can be done.
@@ -185,7 +185,7 @@ impl ManagedUser {
             && secret.as_ref().and_then(Secret::password).is_some();
         let was_applied = self.is_ready() && !self.has_new_max_quotas(facts.grants);
         let event = if (is_restored || inherited.is_some()) && has_new_password {
-            let note = format!("{principal} was restored without its Secret, and has a new password");
+            let note = format!("{principal} has returned without its Secret, and has a new password");
             Some(ResourceEvent { is_warning: true, reason: Reason::PasswordChanged, note })
         } else if !foreign.is_empty() && adopts {
             let note = format!("{principal} already existed in Kafka and is managed by this resource");

@@ -1,4 +1,4 @@
-//! What a `KafkaUser` records as its own, so that it owns the same after a restore.
+//! What a `KafkaUser` records as its own, so that it owns the same when it returns, or after a restore.
 
 use super::ManagedUser;
 use crate::Reason;
@@ -7,6 +7,7 @@ use crate::rules::recovery::{Ownership, Owning};
 impl Owning for ManagedUser {
     const PREFIX: &str = "user/";
     const TAKEN: Reason = Reason::UserTaken;
+    const IS_REMEMBERED: bool = true;
 
     fn owner_key(&self) -> String {
         format!("{}{}", Self::PREFIX, self.principal_name())
@@ -25,7 +26,7 @@ impl Owning for ManagedUser {
         })
     }
 
-    fn is_named_by(&self, owner: &Ownership) -> bool {
-        self.has_name_of(owner)
+    fn identity(&self) -> Ownership {
+        self.as_owner()
     }
 }

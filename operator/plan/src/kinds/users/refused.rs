@@ -16,6 +16,8 @@ const LIST_BYTES_MAX: usize = 1 << 20;
 const TENANT: &str = " of namespace ";
 /// Precedes the expiry in the comment of a line that the operator wrote.
 const EXPIRES: &str = " expires ";
+/// Precedes the principal in the comment of a line that is removed if its user returns with its cluster.
+const SUSPENDED: &str = "suspended: ";
 /// An expired certificate stays listed for this long, for brokers whose clocks are behind.
 const CLOCK_SKEW: SignedDuration = SignedDuration::from_hours(24);
 
@@ -70,6 +72,23 @@ impl RefusedList {
         self.push(&line, tenant);
         self.serials.insert(serial);
         true
+    }
+
+    /// Like [`Self::add`], for a user that has [left with its cluster](super::departure).
+    pub fn suspend(
+        &mut self,
+        principal: &str,
+        tenant: Option<&str>,
+        certificate: &IssuedCertificate,
+    ) -> bool {
+        self.add(&format!("{SUSPENDED}{principal}"), tenant, certificate)
+    }
+
+    /// Removes the line that [`Self::suspend`] has added for a certificate. A revocation is never removed.
+    pub fn reinstate(&mut self, principal: &str, serial_number: &str, now: Timestamp) {
+        let start = format!("{serial_number} # {SUSPENDED}{principal} ");
+        let others = Vec::from_iter(self.text.lines().filter(|line| !line.starts_with(&start)));
+        *self = Self::parse(&others.join("\n"), now);
     }
 
     /// Adds the lines of another list that have a serial number which this one lacks.

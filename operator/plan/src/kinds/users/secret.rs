@@ -9,6 +9,7 @@ use k8s_openapi::api::core::v1;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::{Map, Value, json};
 
+use super::departure::LEFT_WITH_CLUSTER;
 use super::{ManagedUser, RENEW_CREDENTIALS};
 use crate::objects::labels::MANAGED_BY;
 use crate::objects::object::{controller_reference, metadata, secret_data};
@@ -68,9 +69,9 @@ impl Secret {
         let labels = listed(TEMPLATE_LABELS);
         let annotations = listed(TEMPLATE_ANNOTATIONS);
         secret.labels.retain(|key, _| labels.split(',').all(|old| old != key));
-        secret
-            .annotations
-            .retain(|key, _| key != FORCE_RENEW && annotations.split(',').all(|old| old != key));
+        secret.annotations.retain(|key, _| {
+            key != FORCE_RENEW && key != LEFT_WITH_CLUSTER && annotations.split(',').all(|old| old != key)
+        });
 
         let mut extra = inherited.clone();
         if let Some(template) = user.spec.secret_metadata() {

@@ -2,6 +2,7 @@
 
 mod adoption;
 mod certificates;
+mod departures;
 mod groups;
 mod limits;
 mod ownership;

@@ -111,8 +111,14 @@ fn a_topic_moves_after_its_promotion_with_the_copied_configs() {
     let copy = CopyOf { link: "kafka.link".to_owned(), is_read_only: true, link_configs: None };
     let standby = LiveTopic { copy_of: Some(copy), ..live("copy") };
 
-    assert_eq!(topic.moved_status(Some(&standby)).unwrap_err().reason, Reason::MovePending);
-    assert_eq!(topic.moved_status(Some(&live("copy"))).unwrap().inherited_config, ["retention.ms"]);
+    assert_eq!(
+        topic.moved_status(Some(&standby), &Default::default()).unwrap_err().reason,
+        Reason::MovePending
+    );
+    assert_eq!(
+        topic.moved_status(Some(&live("copy")), &Default::default()).unwrap().inherited_config,
+        ["retention.ms"]
+    );
 }
 
 #[test]

@@ -1,7 +1,10 @@
-//! The record of which resource owns each topic, user, subject and group. It is in Kafka, so the backup has it.
+//! The record of which resource owns each topic, user, subject and group. It is in Kafka, so it outlives the resources,
+//! and the backup has it.
 //!
-//! An entry names the `KafkaCluster` for which it was written. A restored cluster inherits the entries of others: each
-//! counts until its name has an owner again, and so gives ownership only once.
+//! The entry of a topic or user stays until that is deleted, and lets a later resource of the same namespace take it back.
+//!
+//! An entry also names the `KafkaCluster` for which it was written. A restored cluster inherits the entries of others:
+//! each counts until its name has an owner again.
 
 use std::collections::BTreeMap;
 
@@ -34,6 +37,21 @@ pub struct Ownership {
     pub(crate) inherited_config: Vec<String>,
 }
 
+impl Ownership {
+    /// The id of the topic that the resource owned.
+    pub fn topic_id(&self) -> Option<&str> {
+        self.topic_id.as_deref()
+    }
+
+    /// The resource's name, after its namespace if that is not the cluster's.
+    pub fn resource(&self) -> String {
+        match &self.namespace {
+            Some(namespace) => format!("{namespace}/{}", self.name),
+            None => self.name.clone(),
+        }
+    }
+}
+
 #[derive(PartialEq, Serialize, Deserialize)]
 struct Entry {
     cluster: String,
@@ -51,8 +69,7 @@ impl Entry {
     }
 }
 
-/// The changes that make the `stored` entries of a kind name the owners among `resources`. Those are all that the cluster
-/// allows, oldest first. Without a backup, no entry is added.
+/// The changes that give an entry to each owner among `resources`. Those are all that the cluster allows, oldest first.
 pub fn owner_changes<'a, R: Owning + 'a>(
     recovery: &Recovery,
     stored: &BTreeMap<String, String>,
@@ -64,68 +81,122 @@ pub fn owner_changes<'a, R: Owning + 'a>(
 
     let mut desired = BTreeMap::new();
     for (key, owner) in resources.into_iter().filter_map(|it| Some((it.owner_key(), it.ownership()?))) {
-        if key.len() <= KEY_BYTES_MAX && (recovery.has_backup || stored.contains_key(&key)) {
+        let is_needed = R::IS_REMEMBERED || recovery.has_backup || stored.contains_key(&key);
+        if is_needed && key.len() <= KEY_BYTES_MAX {
             desired.entry(key).or_insert_with(|| Entry { cluster: cluster.clone(), owner });
         }
     }
 
-    let entry = |key: &String| Entry::parse(stored.get(key)?);
-    let ended = stored
-        .keys()
-        .filter(|key| !desired.contains_key(*key) && entry(key).is_some_and(|it| !it.is_inherited(recovery)));
-    let changed = desired.iter().filter(|(key, desired)| entry(key).as_ref() != Some(desired));
-    let changed = changed.map(|(key, desired)| (key.clone(), Some(serde_json::json!(desired).to_string())));
-    ended.map(|key| (key.clone(), None)).chain(changed).collect()
+    desired
+        .retain(|key, desired| stored.get(key).and_then(|text| Entry::parse(text)).as_ref() != Some(desired));
+    desired.into_iter().map(|(key, entry)| (key, Some(serde_json::json!(entry).to_string()))).collect()
+}
+
+/// The `stored` entries whose names none of `resources` has claimed, by key. An inherited one waits for its resource, and
+/// is left out.
+pub fn unclaimed_owners<'a, R: Owning + 'a>(
+    recovery: &Recovery,
+    stored: &BTreeMap<String, String>,
+    resources: impl IntoIterator<Item = &'a R>,
+) -> BTreeMap<String, Ownership> {
+    let mut entries = parse(stored);
+    for resource in resources.into_iter().filter(|resource| resource.has_claimed()) {
+        entries.remove(&resource.owner_key());
+    }
+
+    entries.retain(|_, entry| !entry.is_inherited(recovery));
+    entries.into_iter().map(|(key, entry)| (key, entry.owner)).collect()
 }
 
 /// The entry that names a resource as an owner, for a cluster that keeps such entries.
 pub fn owner_entry(recovery: &Recovery, resource: &impl Owning) -> Option<(String, Option<String>)> {
-    let cluster = recovery.cluster_uid.clone().filter(|_| recovery.has_backup || recovery.is_restored)?;
+    let cluster = recovery.cluster_uid.clone()?;
     let key = Some(resource.owner_key()).filter(|key| key.len() <= KEY_BYTES_MAX)?;
     let entry = Entry { cluster, owner: resource.ownership()? };
     Some((key, Some(serde_json::json!(entry).to_string())))
 }
 
-/// The owners in the backup whose names have had no owner since the restore.
+fn parse(stored: &BTreeMap<String, String>) -> BTreeMap<String, Entry> {
+    stored.iter().filter_map(|(key, text)| Some((key.clone(), Entry::parse(text)?))).collect()
+}
+
+/// What resources without a claim inherit from the recorded owners of their names.
 #[derive(Clone, Debug, Default)]
-pub struct Inheritance(BTreeMap<String, Ownership>);
+pub struct Inheritance(BTreeMap<String, FormerOwner>);
+
+#[derive(Clone, Debug)]
+struct FormerOwner {
+    ownership: Ownership,
+    /// Whether the entry came with a restored backup, and its name has had no owner since.
+    is_restored: bool,
+}
+
+/// How a resource relates to the recorded owner of its name. The closest relation is the smallest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Relation {
+    Same,
+    Renamed,
+    Unrelated,
+}
 
 impl Inheritance {
-    /// From the entries that the brokers store.
-    pub fn new(recovery: &Recovery, stored: BTreeMap<String, String>) -> Self {
-        let entries = stored.into_iter().filter_map(|(key, text)| Some((key, Entry::parse(&text)?)));
-        Self(entries.filter(|(_, it)| it.is_inherited(recovery)).map(|(key, it)| (key, it.owner)).collect())
+    /// From the entries of one kind that the brokers store.
+    pub fn new<R: Owning>(recovery: &Recovery, stored: &BTreeMap<String, String>) -> Self {
+        let former = parse(stored).into_iter().map(|(key, entry)| {
+            let is_restored = entry.is_inherited(recovery);
+            (key, FormerOwner { ownership: entry.owner, is_restored })
+        });
+        Self(former.filter(|(_, former)| R::IS_REMEMBERED || former.is_restored).collect())
     }
 
-    /// What the backup says that this resource owned.
+    /// The recorded owner of the name with this key, whichever resource that is.
+    pub fn owner(&self, key: &str) -> Option<&Ownership> {
+        self.0.get(key).map(|former| &former.ownership)
+    }
+
+    /// What this resource owned, under its present name or a former one.
     pub fn ownership(&self, resource: &impl Owning) -> Option<&Ownership> {
-        self.0.get(&resource.owner_key()).filter(|owner| resource.is_named_by(owner))
+        self.owner(&resource.owner_key()).filter(|_| self.relation(resource) != Relation::Unrelated)
+    }
+
+    /// What a resource of this very name owned in the backup from which the cluster was restored.
+    pub fn restored_ownership(&self, resource: &impl Owning) -> Option<&Ownership> {
+        let former = self.0.get(&resource.owner_key())?;
+        (former.is_restored && self.relation(resource) == Relation::Same).then_some(&former.ownership)
     }
 
     /// The other resource that owned what this one declares.
     pub(crate) fn other_owner(&self, resource: &impl Owning) -> Option<&Ownership> {
-        self.0.get(&resource.owner_key()).filter(|owner| !resource.is_named_by(owner))
+        self.owner(&resource.owner_key()).filter(|_| self.relation(resource) == Relation::Unrelated)
     }
 
     /// Whether `resource` comes before `rival`, whichever is older.
     pub fn prefers<R: Owning>(&self, resource: &R, rival: &R) -> bool {
-        !rival.has_claimed()
-            && (self.ownership(resource).is_some() || self.is_reserved(rival))
-            && self.ownership(rival).is_none()
+        !rival.has_claimed() && (self.relation(resource) < self.relation(rival) || self.is_reserved(rival))
+    }
+
+    fn relation<R: Owning>(&self, resource: &R) -> Relation {
+        let identity = resource.identity();
+        let owner = self.owner(&resource.owner_key()).filter(|owner| owner.namespace == identity.namespace);
+        match owner {
+            Some(owner) if owner.name == identity.name => Relation::Same,
+            Some(_) if R::IS_REMEMBERED => Relation::Renamed,
+            _ => Relation::Unrelated,
+        }
     }
 
     fn is_reserved(&self, resource: &impl Owning) -> bool {
         resource.takes_existing() && self.other_owner(resource).is_some()
     }
 
-    /// Why a resource must leave its name to the owner in the backup. `rivals` are not being deleted.
+    /// Why a resource must leave its name to the recorded owner. `rivals` are not being deleted.
     pub fn refusal<'a, R: Owning + 'a>(
         &self,
         resource: &R,
         mut rivals: impl Iterator<Item = &'a R>,
     ) -> Option<Verdict> {
-        let owner = self.other_owner(resource).filter(|_| !resource.has_claimed())?;
-        let advice = if rivals.any(|rival| self.ownership(rival).is_some()) {
+        let owner = self.owner(&resource.owner_key()).filter(|_| !resource.has_claimed())?;
+        let advice = if rivals.any(|rival| self.relation(rival) < self.relation(resource)) {
             "change that resource instead".to_owned()
         } else if self.is_reserved(resource) {
             format!("apply that resource, or annotate this one with {}=true", super::ADOPT)
@@ -138,7 +209,7 @@ impl Inheritance {
             .as_ref()
             .map_or("the cluster's namespace".to_owned(), |it| format!("namespace '{it}'"));
         let message = format!(
-            "in the restored backup, {} belongs to the resource '{}' in {namespace}: {advice}",
+            "{} belongs to the resource '{}' in {namespace}: {advice}",
             resource.owner_key(),
             owner.name
         );

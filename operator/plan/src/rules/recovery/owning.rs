@@ -1,4 +1,4 @@
-//! What a kind must say about its resources, so that the backup can record what they own.
+//! What a kind must say about its resources, so that Kafka can record what they own.
 
 use super::Ownership;
 use crate::Reason;
@@ -8,12 +8,15 @@ use crate::rules::managed::{Managed, ManagedSpec, ManagedStatus};
 /// takes a group with whatever configs that has.
 pub const ADOPT: &str = "ottla.dev/adopt";
 
-/// A resource whose ownership the backup records.
+/// A resource whose ownership Kafka records.
 pub trait Owning {
     /// What the keys of its kind start with.
     const PREFIX: &str;
     /// The reason if another resource has its name.
     const TAKEN: Reason;
+    /// Whether an entry outlives its resource, so that the next resource of that namespace takes back what it names.
+    /// The entries of other kinds serve only a restored cluster.
+    const IS_REMEMBERED: bool = false;
 
     /// The key of the name that it declares.
     fn owner_key(&self) -> String;
@@ -24,8 +27,8 @@ pub trait Owning {
     /// What to record for it.
     fn ownership(&self) -> Option<Ownership>;
 
-    /// Whether it has the name and namespace of `owner`.
-    fn is_named_by(&self, owner: &Ownership) -> bool;
+    /// An entry with only its name and namespace.
+    fn identity(&self) -> Ownership;
 
     /// Whether it would take what exists without having been told to adopt it.
     fn takes_existing(&self) -> bool {
@@ -41,11 +44,5 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
             name: self.name.clone(),
             ..Ownership::default()
         }
-    }
-
-    /// Whether this resource has the name and namespace of `owner`.
-    pub(crate) fn has_name_of(&self, owner: &Ownership) -> bool {
-        owner.name == self.name
-            && owner.namespace.as_deref().unwrap_or(self.cluster_namespace()) == self.namespace
     }
 }

@@ -25,8 +25,15 @@ fn recorded(uid: &str, owner: &impl Owning) -> BTreeMap<String, String> {
 }
 
 /// What a cluster inherits from one in which `owner` had its name.
-pub(crate) fn inherited(owner: &impl Owning) -> Inheritance {
-    Inheritance::new(&cluster("restored"), recorded("original", owner))
+pub(crate) fn inherited<R: Owning>(owner: &R) -> Inheritance {
+    Inheritance::new::<R>(&cluster("restored"), &recorded("original", owner))
+}
+
+/// What a cluster without a backup remembers of `owner`.
+pub(crate) fn remembered<R: Owning>(owner: &R) -> Inheritance {
+    let recovery = Recovery { has_backup: false, ..cluster("original") };
+    let entries = owner_changes(&recovery, &BTreeMap::new(), [owner]);
+    Inheritance::new::<R>(&recovery, &entries.into_iter().map(|(key, text)| (key, text.unwrap())).collect())
 }
 
 /// A new resource for the topic or subject `orders` of the cluster in `home`.
@@ -53,41 +60,58 @@ fn the_record_follows_the_owners() {
     let entry: serde_json::Value = serde_json::from_str(&stored["topic/orders"]).unwrap();
     assert_eq!(entry, json!({"cluster": "original", "namespace": "team", "name": "a", "topicId": "id"}));
     assert_eq!(owner_changes(&cluster("original"), &stored, [&topic]), []);
+
     let successor: ManagedTopic = new("old", "team", "a");
+    assert!(unclaimed_owners(&cluster("original"), &stored, [&topic]).is_empty());
     assert_eq!(
-        owner_changes(&cluster("original"), &stored, [&successor]),
-        [("topic/orders".to_owned(), None)]
-    );
-    assert_eq!(
-        owner_changes(&Recovery { has_backup: false, ..cluster("original") }, &BTreeMap::new(), [&topic]),
-        []
+        unclaimed_owners(&cluster("original"), &stored, [&successor])["topic/orders"].resource(),
+        "team/a"
     );
 
-    // An inherited entry waits for its resource, and counts once.
-    assert_eq!(owner_changes(&cluster("restored"), &stored, [&successor]), []);
-    assert_eq!(
-        owner_changes(&Recovery { has_backup: false, ..cluster("restored") }, &stored, [&topic]).len(),
-        1
-    );
-    assert_eq!(
-        Inheritance::new(&cluster("restored"), recorded("restored", &topic)).ownership(&successor),
-        None
-    );
+    // An inherited entry waits for its resource, and counts as restored only until that has claimed it.
+    assert!(unclaimed_owners(&cluster("restored"), &stored, [&successor]).is_empty());
+    assert_eq!(owner_changes(&cluster("restored"), &stored, [&topic]).len(), 1);
+    let claimed = Inheritance::new::<ManagedTopic>(&cluster("restored"), &recorded("restored", &topic));
+    assert_eq!(claimed.restored_ownership(&successor), None);
 }
 
 #[test]
-fn only_the_same_resource_gets_the_same_topic() {
+fn a_cluster_without_a_backup_remembers_the_owners_of_topics_but_not_of_subjects() {
+    assert!(
+        remembered(&owner("team")).ownership(&new::<api::KafkaTopicSpec, _>("old", "team", "a")).is_some()
+    );
+
+    let mut schema: ManagedSchema = new("old", "old", "a");
+    schema.status.id = Some(1);
+    assert_eq!(remembered(&schema).ownership(&schema), None);
+}
+
+#[test]
+fn the_returning_resource_comes_before_a_renamed_one_and_that_before_any_other() {
+    let inheritance = remembered(&owner("team"));
+    let [same, renamed, other]: [ManagedTopic; 3] =
+        [("team", "a"), ("team", "b"), ("old", "a")].map(|(namespace, name)| new("old", namespace, name));
+
+    for (first, second) in [(&same, &renamed), (&renamed, &other)] {
+        assert!(inheritance.prefers(first, second) && !inheritance.prefers(second, first));
+        assert!(inheritance.refusal(second, [first].into_iter()).is_some());
+        assert!(inheritance.refusal(first, [second].into_iter()).is_none());
+    }
+}
+
+#[test]
+fn only_the_same_namespace_gets_the_same_topic() {
     for (was_in, namespace, name, id, adopts) in [
         ("old", "new", "a", "id", true),
         ("team", "team", "a", "id", true),
         ("old", "old", "a", "id", false),
         ("team", "new", "a", "id", false),
-        ("old", "new", "b", "id", false),
+        ("old", "new", "b", "id", true),
         ("old", "new", "a", "other", false),
     ] {
         let topic: ManagedTopic = new("new", namespace, name);
         let live = LiveTopic { id: id.to_owned(), topic: (&topic.spec).into(), copy_of: None };
-        let next = topic.next_with(Some(&live), &inherited(&owner(was_in)));
+        let next = topic.next_with(Some(&live), &BTreeMap::new(), &inherited(&owner(was_in)));
         assert_eq!(matches!(next, TopicAction::Change(..)), adopts, "{was_in} {namespace} {name} {id}");
     }
 }

@@ -22,6 +22,7 @@ fn key(name: &str) -> Key {
 fn resource(name: &str, version: u64, generation: i64) -> Resource {
     let spec = KafkaTopicSpec {
         restore: None,
+        replaces: None,
         cluster: "demo".to_owned(),
         cluster_namespace: None,
         topic_name: None,

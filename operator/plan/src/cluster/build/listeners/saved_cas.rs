@@ -6,8 +6,9 @@ use k8s_openapi::api::core::v1::Secret;
 
 use super::secrets::{secret, writable};
 use super::stored_ca;
+use crate::cluster::Facts;
 use crate::cluster::live::listeners::secret_id;
-use crate::cluster::{Facts, owned};
+use crate::cluster::live::ownership::kept_with_volumes;
 use crate::objects::ca::CaRole;
 use crate::objects::object::Object;
 use crate::objects::secret_backup::SecretBackupError;
@@ -42,7 +43,7 @@ pub fn restored_cas(facts: &Facts, text: &str) -> Result<Vec<Object>, SecretBack
         let Some(entries) = saved.get(role.name()) else { continue };
         let id = secret_id(role.private_secret(&facts.cluster.metadata.name));
         writable::<Secret>(facts, &id).map_err(|problem| failed(&problem.message))?;
-        secrets.push(owned(facts, secret(facts, &id, entries)));
+        secrets.push(kept_with_volumes(facts, secret(facts, &id, entries)));
     }
     Ok(secrets)
 }

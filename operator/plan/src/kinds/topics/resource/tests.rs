@@ -24,6 +24,7 @@ fn resource(name: &str, created_at: i64) -> ManagedTopic {
             drift: Drift::default(),
             deletion_policy: DeletionPolicy::Delete,
             restore: None,
+            replaces: None,
         },
         status: KafkaTopicStatus::default(),
     }
@@ -108,7 +109,7 @@ fn a_topic_that_another_resource_wants_is_not_deleted() {
     let successor = with_topic_name("a", resource("b", 9));
     let owner = deleting(settled("a"));
     assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&successor]), "release");
-    assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&deleting(successor)]), "delete");
+    assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&deleting(successor)]), "release");
     let collides = resource("a_", 9);
     assert_eq!(approach(&owner, ClusterAvailability::Reachable, &[&collides]), "delete");
 }

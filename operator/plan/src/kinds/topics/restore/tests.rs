@@ -99,7 +99,7 @@ impl World {
 
     /// The changes of the plan that follows. The resource is ready afterwards.
     fn changes(&mut self) -> Vec<Change> {
-        let action = self.resource.next_with(self.topic.as_ref(), &self.inheritance);
+        let action = self.resource.next_with(self.topic.as_ref(), &Default::default(), &self.inheritance);
         self.resource.has_finalizer = true;
         self.resource.status = self.resource.status(&ready(), self.topic.as_ref(), "now");
         match action {
@@ -176,7 +176,7 @@ fn the_topic_and_its_inherited_configs_survive_a_restore_of_the_cluster() {
 
         let mut world = World::new(fields);
         world.topic = Some(compacted("restored"));
-        world.inheritance = Inheritance::new(&rebuilt, entries.collect());
+        world.inheritance = Inheritance::new::<ManagedTopic>(&rebuilt, &entries.collect());
         assert_eq!(world.step(), "continue");
         assert_eq!(world.changes(), []);
     }
