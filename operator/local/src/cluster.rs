@@ -1,6 +1,7 @@
-//! One cluster of a manifest: prepares its nodes' files, waits for the brokers, and reconciles topics and users.
+//! One cluster of a manifest: prepares its nodes' files, and waits for the brokers.
 
-use std::collections::BTreeSet;
+pub(crate) mod reconcile;
+
 use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -19,14 +20,13 @@ use render::{
 use tokio::process::Command;
 
 use crate::binaries::Binaries;
-use crate::child::{self, ChildProcess};
+use crate::child::ChildProcess;
 use crate::data_dir::{DataDir, NodeDir};
-use crate::links::Link;
 use crate::ports::{HOST, Ports};
 use crate::resources::Resources;
-use crate::security::{self, Security};
-use crate::up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, millis};
-use crate::{Network, UpError, features, registry, remote, service_accounts, topics, users};
+use crate::security::Security;
+use crate::up::{Event, ReadyNode, UpOptions};
+use crate::{Network, UpError, registry, remote};
 
 /// The bounds of the interval at which a starting broker is polled.
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(2);
@@ -106,6 +106,9 @@ impl LocalCluster {
             // A broker of an earlier run frees its ports when it releases the volume.
             dir.wait_until_unused(env).await?;
         }
+
+        let held_defaults = crate::retention_defaults::held(&resources, &data_dir, &dirs[0])?;
+        specs.iter_mut().for_each(|spec| spec.config.extend(held_defaults.clone()));
 
         remote::prepare(&resources, &data_dir)?;
         for bucket in specs.iter_mut().filter_map(|spec| spec.remote.as_mut()) {
@@ -315,107 +318,6 @@ impl LocalCluster {
             login_truststore: login
                 .and_then(|name| self.ca_file(name))
                 .map(|path| path.display().to_string()),
-        })
-    }
-
-    /// Waits until the brokers are ready, then reconciles the topics, users and groups.
-    pub(crate) async fn reconcile(
-        &self,
-        env: &Machine,
-        data_dir: &mut DataDir,
-        times: Times,
-        nodes: Vec<ReadyNode>,
-        links: &[Link],
-        emit: &(dyn Fn(Event) + Send + Sync),
-    ) -> Result<Ready, UpError> {
-        let bootstrap = self.bootstrap(&self.spec.inter_broker_listener);
-        let deadline = times.started + times.limit;
-        let limit = deadline.saturating_since(env.now());
-        let client = self.admin(env, limit)?;
-        let write_properties = |(files, _): &(_, _)| {
-            security::write_admin_properties(data_dir.path(), &self.bootstrap(REPLICATION_LISTENER), files)
-        };
-        let admin_properties = self.security.nodes.as_ref().map(write_properties).transpose()?;
-        self.wait_for_brokers(&client, &data_dir.state.cluster_id, deadline).await?;
-
-        let brokers_ready = env.now();
-        let note = |text| emit(Event::Note(text));
-        let mut warnings = BTreeSet::new();
-        for node in &self.nodes {
-            warnings.extend(child::start_warnings(env, &node.dir.log(), deadline).await);
-        }
-
-        // `remote::check` reports the level as it is after the manifest was applied.
-        warnings.retain(|warning| !warning.contains(api::RemoteStorage::FEATURE));
-        warnings.iter().flat_map(|warning| self.locate_warning(warning)).for_each(note);
-
-        // Tiered storage is enabled before the topics that use it, and disabled after them.
-        let disables_tiering =
-            self.resources.cluster.spec.features.get(api::RemoteStorage::FEATURE) == Some(&0);
-        if !disables_tiering {
-            features::reconcile(&client, &self.resources, note).await?;
-            remote::check(&client, &self.resources, data_dir, note).await?;
-        }
-
-        let links: Vec<_> = links.iter().filter_map(|link| link.with_target(self.name())).collect();
-        let grants = (&self.resources.cluster.spec).into();
-        let topics =
-            topics::reconcile(&client, &self.resources, &data_dir.state, (&links, &grants), note).await?;
-        data_dir.record_topics(topics)?;
-        data_dir.record_connect_topics(topics::connect_topics(&self.resources))?;
-        crate::topic_policies::warn(&client, &self.resources, note).await?;
-        if disables_tiering {
-            features::reconcile(&client, &self.resources, note).await?;
-            remote::check(&client, &self.resources, data_dir, note).await?;
-        }
-
-        let context = users::Context {
-            client: &client,
-            namespace: self.resources.cluster.metadata.namespace.as_deref().unwrap_or_default(),
-            facts: self.facts_for_users(),
-            grants,
-            data_dir: data_dir.path(),
-            is_restored: data_dir.state.restore.as_ref().is_some_and(|it| !it.is_applied),
-            refused_serials: self.security.paths.refused_serials.clone().into(),
-        };
-
-        let users = users::reconcile(&context, &self.resources.users, note).await?;
-        service_accounts::start(self, &client, note).await?;
-        if let Some(mut restore) = data_dir.state.restore.clone() {
-            restore.is_applied = true;
-            data_dir.record_restore(restore)?;
-        }
-
-        let listener = |listener: &api::Listener| ReadyListener {
-            name: listener.name.clone(),
-            bootstrap: self.bootstrap(&listener.name),
-            security_protocol: listener.is_secured().then(|| listener.security_protocol()),
-            sasl_mechanism: listener.sasl_mechanism(),
-            ca_file: self.security.ca_file(&listener.name),
-        };
-
-        let counts = topics::partition_counts(&client, &self.resources.topics).await?;
-        let groups = crate::groups::reconcile(&client, &self.resources.groups, note).await?;
-        Ok(Ready {
-            cluster: self.spec.cluster_name.clone(),
-            cluster_id: data_dir.state.cluster_id.clone(),
-            bootstrap,
-            listeners: self.resources.cluster.spec.listeners.iter().map(listener).collect(),
-            schema_registry: None,
-            schemas: Vec::new(),
-            nodes,
-            topics: counts.into_iter().map(|(name, partitions)| ReadyTopic { name, partitions }).collect(),
-            users,
-            groups,
-            admin_properties,
-            restored_from: data_dir.state.restore.as_ref().and_then(|it| it.point.clone()),
-            data_dir: data_dir.path().to_owned(),
-            broker_ready_ms: millis(times.started, brokers_ready),
-            ready_ms: millis(times.called, env.now()),
-            clusters: Vec::new(),
-            links: Vec::new(),
-            connects: Vec::new(),
-            console: None,
         })
     }
 

@@ -135,7 +135,7 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
 
         for (topic_name, topic) in &resources.topics {
             topics.push(object(
-                &topic.resource_name,
+                &topic.resource.name,
                 json!({"cluster": name, "topicName": topic_name}),
                 Value::Null,
             ));

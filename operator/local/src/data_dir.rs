@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::UpError;
 use crate::restore::Restored;
 use crate::restore::topics::InheritedConfigs;
+use crate::topics::records::TopicRecords;
 
 /// Holds the buckets with a URL `file:NAME`.
 pub(crate) const BUCKETS_DIR: &str = "buckets";
@@ -48,6 +49,16 @@ pub(crate) struct State {
     /// The topics that a manifest has declared.
     #[serde(default)]
     pub(crate) topics: BTreeSet<String>,
+    /// What else is known of them.
+    #[serde(default, skip_serializing_if = "TopicRecords::is_empty")]
+    pub(crate) topic_records: TopicRecords,
+    /// The groups that a manifest has declared; `None` if an earlier release, which recorded none, has made the last start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) groups: Option<BTreeSet<String>>,
+    /// The [identity](crate::remote::identity) that the directory had when its cluster was last ready, which is empty
+    /// until then. `None` if an earlier release has made the last start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) ready_as: Option<String>,
     /// The storage topics of every `KafkaConnect` that a manifest has declared.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) connect_topics: BTreeSet<String>,
@@ -63,9 +74,33 @@ pub(crate) struct State {
     /// Whether the brokers' topic policies may be those of a manifest.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) manages_topic_policies: bool,
+    /// The values of `spec.config` that are set as dynamic defaults, because the brokers' files do not have them yet.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) retention_defaults: BTreeMap<String, String>,
 }
 
 impl State {
+    /// The state of a cluster that has never been started.
+    pub(crate) fn new(cluster: &str, cluster_id: Uuid) -> Self {
+        Self {
+            version: STATE_VERSION,
+            cluster: cluster.to_owned(),
+            cluster_id: cluster_id.to_string(),
+            directory_ids: BTreeMap::new(),
+            formatted_nodes: BTreeSet::new(),
+            topics: BTreeSet::new(),
+            topic_records: TopicRecords::new(),
+            groups: Some(BTreeSet::new()),
+            ready_as: Some(String::new()),
+            connect_topics: BTreeSet::new(),
+            remote_location: None,
+            restore: None,
+            inherited_configs: InheritedConfigs::new(),
+            manages_topic_policies: false,
+            retention_defaults: BTreeMap::new(),
+        }
+    }
+
     /// Whether the directory has a cluster that was not created by a restore.
     pub(crate) fn has_started_empty(&self) -> bool {
         self.restore.is_none() && !self.formatted_nodes.is_empty()
@@ -149,19 +184,9 @@ impl DataDir {
             Ok(text) => read_state(&text).map_err(|reason| {
                 UpError::other(format!("{}: {reason}", path.join(STATE_FILE).display()), next.as_str())
             })?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => State {
-                version: STATE_VERSION,
-                cluster: cluster.to_owned(),
-                cluster_id: Uuid::from_random(|| env.random_u64()).to_string(),
-                directory_ids: BTreeMap::new(),
-                formatted_nodes: BTreeSet::new(),
-                topics: BTreeSet::new(),
-                connect_topics: BTreeSet::new(),
-                remote_location: None,
-                restore: None,
-                inherited_configs: InheritedConfigs::new(),
-                manages_topic_policies: false,
-            },
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                State::new(cluster, Uuid::from_random(|| env.random_u64()))
+            }
             Err(error) => return Err(failed("read", &path.join(STATE_FILE), &error)),
         };
 
@@ -258,17 +283,49 @@ impl DataDir {
     }
 
     /// Records the topics that manifests have declared.
-    pub(crate) fn record_topics(&mut self, topics: BTreeSet<String>) -> Result<(), UpError> {
-        if self.state.topics == topics {
+    pub(crate) fn record_topics(
+        &mut self,
+        (topics, records): (BTreeSet<String>, TopicRecords),
+    ) -> Result<(), UpError> {
+        if self.state.topics == topics && self.state.topic_records == records {
             return Ok(());
         }
         self.state.topics = topics;
+        self.state.topic_records = records;
+        self.save()
+    }
+
+    /// Adds to the groups that manifests have declared.
+    pub(crate) fn record_groups(&mut self, groups: BTreeSet<String>) -> Result<(), UpError> {
+        if self.state.groups.as_ref().is_some_and(|recorded| groups.is_subset(recorded)) {
+            return Ok(());
+        }
+        self.state.groups.get_or_insert_default().extend(groups);
+        self.save()
+    }
+
+    /// Records [`State::ready_as`].
+    pub(crate) fn record_ready(&mut self) -> Result<(), UpError> {
+        let identity = Some(crate::remote::identity(&self.path)?);
+        if self.state.ready_as == identity {
+            return Ok(());
+        }
+        self.state.ready_as = identity;
         self.save()
     }
 
     /// Records [`State::manages_topic_policies`].
     pub(crate) fn record_topic_policies(&mut self, are_managed: bool) -> Result<(), UpError> {
         self.state.manages_topic_policies = are_managed;
+        self.save()
+    }
+
+    /// Replaces [`State::retention_defaults`].
+    pub(crate) fn record_retention_defaults(
+        &mut self,
+        values: BTreeMap<String, String>,
+    ) -> Result<(), UpError> {
+        self.state.retention_defaults = values;
         self.save()
     }
 
@@ -358,6 +415,20 @@ impl NodeDir {
         let path = self.path.join("server.properties");
         crate::security::write_private(&path, text)?;
         Ok(path)
+    }
+
+    /// The values in `server.properties`; `None` before the node's first start.
+    pub(crate) fn read_properties(&self) -> Result<Option<BTreeMap<String, String>>, UpError> {
+        let path = self.path.join("server.properties");
+        let bytes = match fs::read(&path) {
+            Ok(bytes) => bytes,
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
+            Err(error) => return Err(failed("read", &path, &error)),
+        };
+
+        let properties = model::properties::parse(&bytes)
+            .map_err(|error| failed("read", &path, &std::io::Error::other(error.to_string())))?;
+        Ok(Some(properties.into_iter().map(|(key, property)| (key, property.value)).collect()))
     }
 
     /// The broker's log file.
@@ -463,7 +534,7 @@ mod tests {
             let mut dir = open(&env, &path).await;
             let id = dir.state.cluster_id.clone();
             assert!(id.parse::<Uuid>().is_ok(), "{id}");
-            dir.record_topics(["t".to_owned()].into()).unwrap();
+            dir.record_topics((["t".to_owned()].into(), TopicRecords::new())).unwrap();
             drop(dir);
             let again = open(&env, &path).await;
             assert_eq!(again.state.cluster_id, id);

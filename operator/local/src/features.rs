@@ -9,8 +9,8 @@ use plan::cluster::FeatureChange;
 use crate::UpError;
 use crate::resources::Resources;
 
-/// Makes all changes or none, since one feature may need a level of another. As on Kubernetes, the cluster keeps running if
-/// they are rejected.
+/// Makes all changes or none, since one feature may need a level of another. The start fails if they are rejected,
+/// where the operator would stall the cluster.
 pub(crate) async fn reconcile(
     client: &Client<Machine>,
     resources: &Resources,
@@ -43,7 +43,7 @@ pub(crate) async fn reconcile(
         Ok(()) => changes.iter().for_each(|change| note(change.to_string())),
         Err(ClientError::Broker(response)) => {
             let message = response.message.unwrap_or_else(|| response.code.to_string());
-            note(resources.place.error_at("spec.features", message).to_string());
+            return Err(resources.place.error_at("spec.features", message).into());
         }
         Err(error) => return Err(error.into()),
     }

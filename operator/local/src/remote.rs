@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
 use api::{BucketTransport, FileError, KafkaCluster, Place, RemoteStorage};
-use client::{Client, RemoteSelection};
+use client::{Client, RemoteProblem, RemoteSelection};
 use env::{Env, machine::Machine};
 use plan::rules::tiering::Tiering;
 use render::NodeRemote;
@@ -127,11 +127,7 @@ pub(crate) fn localize(remote: &mut NodeRemote, data_dir: &DataDir) -> Result<()
     remote.dir = path.join(FILES_DIR).display().to_string();
     // A copy of the data directory has its own copy of a bucket inside it.
     let is_inside = remote.storage.directory().is_some_and(|dir| Path::new(dir).is_relative());
-    remote.owner = if is_inside {
-        "ottla-up".to_owned()
-    } else {
-        identity(path).map_err(|error| failed("read", path, &error))?
-    };
+    remote.owner = if is_inside { "ottla-up".to_owned() } else { identity(path)? };
 
     if let Some(dir) = remote.storage.directory().map(|dir| path.join(BUCKETS_DIR).join(dir)) {
         // One that was in use may be on a volume that is not mounted. The brokers report it.
@@ -154,13 +150,59 @@ pub(crate) fn localize_transport(transport: &mut BucketTransport, data_dir: &Dat
 }
 
 /// A directory's path and, where the file system has it, the time of its creation. A copy differs in one of them.
-fn identity(dir: &Path) -> std::io::Result<String> {
-    let created = fs::metadata(dir)?.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    Ok(format!("{}@{}", dir.canonicalize()?.display(), created.unwrap_or_default().as_micros()))
+pub(crate) fn identity(dir: &Path) -> Result<String, UpError> {
+    let unreadable = |error| failed("read", dir, &error);
+    let created = fs::metadata(dir).map_err(unreadable)?.created();
+    let created = created.ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    Ok(format!(
+        "{}@{}",
+        dir.canonicalize().map_err(unreadable)?.display(),
+        created.unwrap_or_default().as_micros()
+    ))
 }
 
-/// Notes a problem of the bucket, and records its location once the cluster owns it. Fails if a topic of the manifest
-/// cannot be tiered.
+/// Whether the cluster is ready only once it owns its bucket, which is the operator's rule: it has a backup, and is new or
+/// runs on a copy of another's data. No problem of the bucket stops a cluster that has been ready in this directory.
+fn needs_bucket(resources: &Resources, data_dir: &DataDir) -> Result<bool, UpError> {
+    let spec = &resources.cluster.spec;
+    let is_disabled = spec.features.get(RemoteStorage::FEATURE) == Some(&0);
+    let Some(ready_as) = data_dir.state.ready_as.as_ref().filter(|_| spec.has_backup() && !is_disabled)
+    else {
+        return Ok(false);
+    };
+
+    // A restore reports its own problems, and a drill never owns the bucket.
+    let is_restored = data_dir.state.restore.as_ref().is_some_and(|it| it.is_drill() || !it.is_applied);
+    Ok(!is_restored && *ready_as != identity(data_dir.path())?)
+}
+
+/// The error of a cluster that [needs its bucket](needs_bucket), and has this problem with it.
+fn bucket_error(resources: &Resources, data_dir: &DataDir, problem: Option<&RemoteProblem>) -> UpError {
+    let waiting = "a new cluster with a backup is ready once it owns its bucket";
+    let is_new = data_dir.state.ready_as.as_deref() == Some("");
+
+    let message = match problem {
+        None => format!("{waiting}, but the store has not responded: check the bucket's address"),
+        Some(problem) if problem.reason != "BucketOwnedByOtherCluster" => {
+            format!("{waiting}: {}: {}", problem.reason, problem.message)
+        }
+        Some(problem) if is_new => format!(
+            "this cluster is new and empty, and its bucket belongs to another cluster: to restore that cluster's backup, \
+             set spec.restore to {{ifBackupExists: true}} and name a new --data-dir; to stay empty, use another bucket or \
+             prefix; {}: {}",
+            problem.reason, problem.message
+        ),
+        Some(problem) => format!(
+            "this data directory was copied or moved, and would make no backups: for a copy beside the original, set \
+             spec.remoteStorage.backup to false; {}: {}",
+            problem.reason, problem.message
+        ),
+    };
+    resources.place.error_at("spec.remoteStorage", message).into()
+}
+
+/// Notes a problem of the bucket, and records its location once the cluster owns it. Fails if the cluster
+/// [needs its bucket](needs_bucket) and does not own it, or if a topic of the manifest cannot be tiered.
 pub(crate) async fn check(
     client: &Client<Machine>,
     resources: &Resources,
@@ -175,7 +217,8 @@ pub(crate) async fn check(
         };
         let desired = cluster.spec.features.get(RemoteStorage::FEATURE).map(|level| *level > 0);
         let env = client.env();
-        let deadline = client.env().now() + CHECK_TIME_MAX;
+        let needs_bucket = needs_bucket(resources, data_dir)?;
+        let deadline = env.now() + if needs_bucket { client.config().deadline } else { CHECK_TIME_MAX };
         let (is_enabled, bucket) = loop {
             let described = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
             let described = described.into_iter().next().map(|(_, outcome)| outcome).transpose()?;
@@ -186,10 +229,12 @@ pub(crate) async fn check(
                     && (it.problem.is_some() || it.is_drill || it.generation.is_some() || !is_enabled)
             });
 
-            // The broker may not know of a changed level yet.
-            if (bucket.is_some() && desired.is_none_or(|desired| desired == is_enabled))
-                || env.now() >= deadline
-            {
+            // The store may be starting too, and the broker may not know of a changed level yet.
+            let problem = bucket.as_ref().and_then(|bucket| bucket.problem.as_ref());
+            let awaits_store =
+                needs_bucket && problem.is_some_and(|problem| problem.reason == "BucketUnreachable");
+            let has_level = desired.is_none_or(|desired| desired == is_enabled);
+            if (bucket.is_some() && has_level && !awaits_store) || env.now() >= deadline {
                 break (is_enabled, bucket);
             }
             env.sleep(POLL_INTERVAL).await;
@@ -222,15 +267,9 @@ pub(crate) async fn check(
             }
         }
 
-        let has_had_bucket = data_dir.state.remote_location.is_some() || data_dir.state.restore.is_some();
         let problem = bucket.as_ref().and_then(|bucket| bucket.problem.as_ref());
-        let is_foreign = problem.is_some_and(|problem| problem.reason == "BucketOwnedByOtherCluster");
-        if storage.backup && is_foreign && !has_had_bucket {
-            warn(
-                "NOTHING WAS RESTORED AND NOTHING IS BACKED UP, because the bucket belongs to another cluster: to restore \
-                 its backup, set spec.restore to {ifBackupExists: true} and name a new --data-dir; otherwise use another \
-                 bucket or prefix",
-            );
+        if needs_bucket && (bucket.is_none() || problem.is_some()) {
+            return Err(bucket_error(resources, data_dir, problem));
         }
 
         match bucket.map(|it| it.problem.or(it.first_partition_problem)) {

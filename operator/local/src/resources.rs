@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 
 use api::{
-    AnyResource, Changes, ClusterState, DeletionPolicy, Document, Drift, FileError, KafkaCluster, KafkaTopic,
+    AnyResource, Changes, ClusterState, DeletionPolicy, Document, FileError, KafkaCluster, KafkaTopic,
     ManifestFile, Place, Rebalance, Skipped,
 };
+
+use plan::kinds::topics::ManagedTopic;
 
 use crate::links::{self, Link};
 use crate::security::{self, Given};
@@ -81,8 +83,8 @@ pub(crate) struct Topic {
     pub(crate) desired: plan::objects::topic::Topic,
     /// What it is restored from if it does not exist.
     pub(crate) restore: Option<Box<api::TopicRestore>>,
-    /// The name of its `KafkaTopic`.
-    pub(crate) resource_name: String,
+    /// Its `KafkaTopic`.
+    pub(crate) resource: ManagedTopic,
     /// How the audit log names that resource.
     pub(crate) attribution: String,
     /// The fields of its spec that apply only on Kubernetes.
@@ -295,23 +297,23 @@ impl Resources {
         }
 
         let spec = &topic.spec;
-        // `up` always adopts an existing topic, since no other resource can own it, and keeps one that leaves the
-        // manifest.
+        // `up` keeps a topic that leaves the manifest.
         let ignored_fields = [
             ("clusterNamespace", spec.cluster_namespace.is_some()),
-            ("adopt", spec.adopt),
-            ("drift", spec.drift != Drift::default()),
-            ("deletionPolicy", spec.deletion_policy == DeletionPolicy::Retain),
+            ("deletionPolicy", spec.deletion_policy == DeletionPolicy::Delete),
         ];
 
         let ignored_fields = ignored_fields.into_iter().filter(|(_, is_set)| *is_set).map(|(field, _)| field);
-        let resource_name = topic.metadata.name.clone();
+        let mut resource = ManagedTopic::declared(&topic);
+        // Grants apply only on Kubernetes.
+        resource.spec.cluster_namespace = None;
+
         let namespace = topic.metadata.namespace.as_deref().unwrap_or_default();
         let topic = Topic {
             desired: spec.into(),
             restore: spec.restore.clone(),
-            attribution: plan::objects::attribution::declared("KafkaTopic", namespace, &resource_name),
-            resource_name,
+            attribution: plan::objects::attribution::declared("KafkaTopic", namespace, &resource.name),
+            resource,
             ignored_fields: ignored_fields.collect(),
             place,
         };
@@ -412,6 +414,7 @@ impl Resources {
             ("podDisruptionBudget", spec.pod_disruption_budget.is_some()),
             ("fencedBroker", spec.fenced_broker.is_some()),
             ("topicNamespaces", !spec.topic_namespaces.is_empty()),
+            ("adoptionNamespaces", !spec.adoption_namespaces.is_empty()),
             ("changes", spec.changes != Changes::default()),
             ("rebalance", spec.rebalance != Rebalance::default()),
             ("paused", spec.paused),

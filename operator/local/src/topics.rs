@@ -1,103 +1,246 @@
-//! Reconciles topics with the manifest, by the same rules as on Kubernetes ([`plan::kinds::topics`]).
+//! Reconciles topics with the manifest, by the operator's planner ([`plan::kinds::topics`]).
 //!
-//! An impossible change is rejected before anything is changed. A topic that was removed from the manifest is kept. Every
-//! outcome is reported as a note.
+//! Where the operator would stall a resource, the start fails, and no topic has been changed. A topic that was removed from
+//! the manifest is kept. Every outcome is reported as a note.
+
+mod previous;
+pub(crate) mod records;
+mod requests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::FileError;
 use api::kafka_mirror_link::Side;
-use client::{
-    AlterConfig, AttributedTopic, Client, ClientError, ConfigResource, CreateTopic, NewPartitions,
-    call_separately, first_error,
-};
+use api::{FileError, PreviousTopicStatus};
+use client::{Client, ConfigResource};
 use env::machine::Machine;
-use model::{ErrorCode, NodeId, TopicPartition};
-use plan::cluster::balance::{self, Moves, PlacedPartition};
+use plan::Reason;
 use plan::kinds::links::ManagedLink;
 use plan::kinds::topics::inherited::{self, InheritedConfigs, Recorded};
-use plan::kinds::topics::{self, Change, CopyOf, refused_by_kafka};
+use plan::kinds::topics::previous::describe_lost;
+use plan::kinds::topics::{self, DefaultConfigs, LiveTopic, TopicAction};
+use plan::objects::verdict::Verdict;
 use plan::rules::grants::Grants;
 use plan::rules::state_topics::{StateTopics, configs_of_former_owner, kept_configs};
 
+use self::records::Claim;
+use self::requests::Requests;
 use crate::UpError;
-use crate::data_dir::State;
+use crate::data_dir::{DataDir, State};
+use crate::error::at_field;
 use crate::resources::{Resources, Topic};
 
-/// The new replicas of partitions, as AlterPartitionReassignments takes them.
-type Reassignments = BTreeMap<TopicPartition, Option<Vec<NodeId>>>;
+/// A declared topic that exists.
+#[derive(Clone, Debug)]
+pub(crate) struct Existing {
+    pub(crate) live: LiveTopic,
+    defaults: DefaultConfigs,
+    /// The config keys that keep their values.
+    inherited_keys: Vec<String>,
+}
 
-/// The changes to make.
-#[derive(Debug, Default, PartialEq, Eq)]
-struct TopicsPlan {
-    creations: Vec<CreateTopic>,
-    growths: Vec<NewPartitions>,
-    /// The new replication factor of each topic whose factor changes.
-    resizes: BTreeMap<String, usize>,
-    alterations: BTreeMap<ConfigResource, Vec<AlterConfig>>,
+/// What the plans of the manifest's topics rest on.
+struct Facts<'a> {
+    existing: &'a BTreeMap<String, Existing>,
+    /// The deleted topics that had their names.
+    previous: &'a BTreeMap<String, PreviousTopicStatus>,
+    state: &'a State,
+    grants: &'a Grants,
+}
+
+/// The changes that make the topics match the manifest. The planner and Kafka have accepted all of them.
+#[derive(Debug, Default)]
+pub(crate) struct TopicsPlan {
+    desired: BTreeMap<String, Topic>,
+    requests: Requests,
+    /// The changes to Kafka's record of inherited configs.
+    entry_changes: Vec<(String, Option<String>)>,
     /// The notes for the user, one line each.
     notes: Vec<String>,
 }
 
-/// Makes the cluster's topics match `resources`, and waits until they have leaders. `state` has the topics that
-/// manifests have declared so far. Returns the set to record from now on. `links` have this cluster as their target.
-pub(crate) async fn reconcile(
+/// Plans the topics of `resources`, and changes nothing. `links` have this cluster as their target. A missing topic with
+/// `spec.restore` is left to [`crate::restore::topics`].
+pub(crate) async fn check(
     client: &Client<Machine>,
     resources: &Resources,
     state: &State,
-    (links, grants): (&[&ManagedLink], &Grants),
-    mut note: impl FnMut(String),
-) -> Result<BTreeSet<String>, UpError> {
-    let desired = &resources.topics;
-    let recorded = &state.topics;
-    let mut existing = observe(client, desired).await?;
-    let desired = &protected(resources, &existing, &state.connect_topics, links, grants)?;
+    links: &[&ManagedLink],
+    grants: &Grants,
+) -> Result<TopicsPlan, UpError> {
+    let mut existing = observe(client, &resources.topics).await?;
+    let mut desired = protected(resources, &existing, &state.connect_topics, links, grants)?;
+    desired.retain(|name, topic| existing.contains_key(name) || topic.restore.is_none());
 
     let traces = mirroring::Traces::read(client, &existing.keys().map(String::as_str).collect()).await?;
     let mut copies = traces.copies(client, links, grants).await;
-    let adopted = existing.keys().filter(|name| !recorded.contains(*name));
+    let adopted = existing.keys().filter(|name| !state.topics.contains(*name));
     traces.add_unlinked(client, adopted.map(String::as_str).collect(), &mut copies).await;
     if let Some((name, error)) = copies.unknown.first_key_value() {
         let message = format!("cannot find out whether topic {name} is the copy of a mirror link: {error}");
         return Err(UpError::other(message, "ottla up --verbose"));
     }
-    let all = client.all_topics().await?;
 
     let entries = inherited::parse(&client.describe_resource_owners(inherited::PREFIX).await?);
     let mut entry_changes = Vec::new();
-    for (name, live) in &mut existing {
-        let Some(topic_id) = all.topics.get(name).map(|topic| topic.id.to_string()) else { continue };
+    let mut notes = Vec::new();
+    for (name, Existing { live, inherited_keys, .. }) in &mut existing {
+        live.copy_of = copies.found.remove(name);
         let spec = &resources.topics[name].desired;
-        let mut configs = earlier_inherited_configs(name, &topic_id, &entries, state);
+        let mut configs = earlier_inherited_configs(name, &live.id, &entries, state);
         let has_inherited = configs.is_some();
 
         let configs = configs.get_or_insert_default();
-        configs.follow_link(spec, live, copies.found.get(name), copies.ended.get(name).map(String::as_str));
+        configs.follow_link(
+            spec,
+            &live.topic,
+            live.copy_of.as_ref(),
+            copies.ended.get(name).map(String::as_str),
+        );
         configs.keys.retain(|key| !spec.configs.contains_key(key));
         if has_inherited || configs.link_state.is_some() {
-            entry_changes.extend(configs.change(&topic_id, &entries));
+            entry_changes.extend(configs.change(&live.id, &entries));
         }
 
-        // The plan does not see inherited configs, and so does not reset them.
-        live.configs
-            .retain(|key, _| !configs.keys.contains(key) || desired[name].desired.configs.contains_key(key));
-        describe_inherited(name, configs).into_iter().for_each(&mut note);
+        inherited_keys.extend(configs.keys.clone());
+        notes.extend(describe_inherited(name, configs));
     }
 
-    let orphaned = orphaned(desired, recorded, |name| all.topics.contains_key(name));
-    let plan = plan(desired, &existing, &copies.found, recorded, all.brokers.len()).map_err(UpError::File)?;
-    apply(client, desired, &plan).await?;
-    // After the changes, so that a key stays inherited if Kafka refuses the value that the manifest has for it.
-    client.alter_resource_owners(&entry_changes).await?;
-    plan.notes.into_iter().for_each(&mut note);
-    for name in &orphaned {
-        note(format!(
-            "topic {name}: kept, although it is no longer in the file; 'ottla topics delete {name}' deletes it"
-        ));
+    let has_backup = resources.cluster.spec.has_backup();
+    let mut previous = BTreeMap::new();
+    for (name, topic) in &desired {
+        let live = existing.get(name).map(|existing| &existing.live);
+        let found = previous::find(client, topic, live, state, has_backup).await?;
+        previous.extend(found.map(|found| (name.clone(), found)));
     }
-    wait_for_leaders(client, desired.keys().cloned().collect()).await?;
-    warnings(client, desired, grants.broker_count).await?.into_iter().for_each(note);
-    Ok(desired.keys().cloned().chain(orphaned).collect())
+
+    let mut plan = TopicsPlan { entry_changes, notes, ..TopicsPlan::default() };
+    plan.add_all(desired, &Facts { existing: &existing, previous: &previous, state, grants })
+        .map_err(UpError::File)?;
+    plan.requests.validate(client, &plan.desired).await?;
+    Ok(plan)
+}
+
+impl TopicsPlan {
+    /// Makes the changes, and waits until the topics have leaders.
+    pub(crate) async fn apply(
+        self,
+        client: &Client<Machine>,
+        resources: &Resources,
+        data_dir: &mut DataDir,
+        note: impl Fn(String),
+    ) -> Result<(), UpError> {
+        let Self { desired, requests, entry_changes, notes } = self;
+        assert!(
+            desired.keys().eq(resources.topics.keys()),
+            "the topics are planned again after their restores"
+        );
+
+        // As with the operator's finalizer, a start that is killed leaves no topic that the next one would refuse.
+        data_dir.record_topics(data_dir.state.with_claims(&desired))?;
+        requests.send(client, &desired).await?;
+        // After the changes, so that a key stays inherited if Kafka refuses the value that the manifest has for it.
+        client.alter_resource_owners(&entry_changes).await?;
+
+        let all = client.all_topics().await?;
+        data_dir.record_topics(data_dir.state.with_applied(
+            &desired,
+            &all,
+            resources.cluster.spec.has_backup(),
+        ))?;
+        data_dir.record_connect_topics(connect_topics(resources))?;
+
+        notes.into_iter().for_each(&note);
+        let is_retained = |name: &&String| !desired.contains_key(*name) && all.topics.contains_key(*name);
+        for name in data_dir.state.topics.iter().filter(is_retained) {
+            note(format!(
+                "topic {name}: kept, although it is no longer in the file; 'ottla topics delete {name}' deletes it"
+            ));
+        }
+
+        let broker_count = resources.cluster.broker_count() as usize;
+        warnings(client, &desired, broker_count).await?.into_iter().for_each(note);
+        Ok(())
+    }
+
+    /// Plans each topic, and returns the errors of all that would stall.
+    fn add_all(&mut self, desired: BTreeMap<String, Topic>, facts: &Facts<'_>) -> Result<(), Vec<FileError>> {
+        let mut errors = Vec::new();
+        for (name, topic) in &desired {
+            if let Err(verdict) = self.add(name, topic, facts) {
+                errors.push(at_field(&topic.place, &verdict));
+            }
+        }
+
+        self.desired = desired;
+        if errors.is_empty() { Ok(()) } else { Err(errors) }
+    }
+
+    fn add(&mut self, name: &str, topic: &Topic, facts: &Facts<'_>) -> Result<(), Verdict> {
+        let existing = facts.existing.get(name);
+        let live = existing.map(|existing| &existing.live);
+        let mut resource = facts.state.resource(topic, live);
+
+        resource.status.previous_topic = facts.previous.get(name).cloned().map(Box::new);
+        if let Some(mut verdict) = resource.previous_topic_verdict(live) {
+            if live.is_some() {
+                verdict.message += "; to run commands first, start once without this KafkaTopic";
+            }
+            return Err(verdict);
+        }
+        if let Some(lost) = facts.previous.get(name) {
+            self.notes.push(format!("warning: topic {name} {}", describe_lost(&lost.topic_id)));
+        }
+
+        let Some(Existing { live, defaults, inherited_keys }) = existing else {
+            self.create(name, topic);
+            return Ok(());
+        };
+        resource.status.inherited_config.clone_from(inherited_keys);
+
+        let claim = facts.state.claim(name, Some(live));
+        let action = match claim {
+            Claim::Former => resource.take_back(live, defaults),
+            Claim::Owner | Claim::Stranger => resource.next(Some(live)),
+        };
+        let changes = match action {
+            TopicAction::Refuse(verdict) => return Err(verdict),
+            TopicAction::Change(changes, _) => changes,
+            TopicAction::Keep(drift) => {
+                self.notes
+                    .extend(drift.map(|drift| format!("topic {name}: {}", topics::drifted(&drift).message)));
+                Vec::new()
+            }
+            TopicAction::Create(_) => unreachable!("an existing topic is not created"),
+        };
+
+        for change in &changes {
+            if let Some(violation) = change.refusal(facts.grants.broker_count) {
+                return Err(Verdict::refused(Reason::KafkaRefuses, &violation));
+            }
+            if let Some(violation) = resource.resize_refusal(change, &facts.grants.policies.rules) {
+                return Err(Verdict::refused(Reason::PolicyViolation, &violation));
+            }
+        }
+
+        if claim != Claim::Owner {
+            self.notes.push(format!("topic {name}: adopted the existing topic, which now follows the file"));
+        }
+        let unapplied =
+            live.copy_of.as_ref().and_then(|copy| copy.unapplied(&topic.desired, &live.topic, "the file"));
+        self.notes.extend(unapplied.map(|text| format!("topic {name}: {text}")));
+        self.notes
+            .extend(changes.iter().map(|change| format!("topic {name}: {}", change.describe("the file"))));
+        self.requests.change(name, &changes);
+        Ok(())
+    }
+
+    fn create(&mut self, name: &str, topic: &Topic) {
+        let desired = &topic.desired;
+        self.requests.creations.push(topic_requests::creation(name, desired));
+        let count = desired.requested_partitions().map(topics::partitions);
+        let count = count.as_deref().unwrap_or("with the cluster's num.partitions");
+        self.notes.push(format!("topic {name}: created, {count}"));
+    }
 }
 
 /// What a topic had inherited before this start. The data directory knows of a restore first, and is all that 0.4.0 wrote.
@@ -125,14 +268,14 @@ fn describe_inherited(name: &str, configs: &InheritedConfigs) -> Option<String> 
 }
 
 /// The storage topics of the manifest's `KafkaConnect`s.
-pub(crate) fn connect_topics(resources: &Resources) -> BTreeSet<String> {
+fn connect_topics(resources: &Resources) -> BTreeSet<String> {
     resources.connects.iter().flat_map(|connect| connect.resource.storage_topics()).collect()
 }
 
 /// The topics of the manifest, with what the present and former owners of state topics need.
 fn protected(
     resources: &Resources,
-    existing: &BTreeMap<String, plan::objects::topic::Topic>,
+    existing: &BTreeMap<String, Existing>,
     earlier_connect_topics: &BTreeSet<String>,
     links: &[&ManagedLink],
     grants: &Grants,
@@ -145,7 +288,8 @@ fn protected(
 
     let mut topics = resources.topics.clone();
     for (name, topic) in &mut topics {
-        if let Some(live) = existing.get(name) {
+        let live = existing.get(name).map(|existing| &existing.live.topic);
+        if let Some(live) = live {
             let kept = if earlier_connect_topics.contains(name) {
                 configs_of_former_owner(&topic.desired, live)
             } else {
@@ -156,7 +300,7 @@ fn protected(
 
         let Some(state_topic) = state_topics.get(name) else { continue };
         topic.desired = state_topic
-            .protect(&topic.desired, existing.get(name))
+            .protect(&topic.desired, live)
             .map_err(|violation| topic.place.error_at(&violation.path, violation.message))?;
     }
     Ok(topics)
@@ -204,7 +348,7 @@ pub(crate) async fn partition_counts(
 pub(crate) async fn observe(
     client: &Client<Machine>,
     desired: &BTreeMap<String, Topic>,
-) -> Result<BTreeMap<String, plan::objects::topic::Topic>, UpError> {
+) -> Result<BTreeMap<String, Existing>, UpError> {
     let metadata = client.all_topics().await?;
     let reassignments = client.list_partition_reassignments().await?;
     let mut existing = BTreeMap::new();
@@ -212,7 +356,15 @@ pub(crate) async fn observe(
         let Some(topic) = metadata.topics.get(name) else { continue };
         let replicas =
             topic.partitions.iter().map(|partition| (partition.index, partition.replicas.as_slice()));
-        existing.insert(name.clone(), topic_requests::live_topic(name, replicas, &reassignments));
+        let live = LiveTopic {
+            id: topic.id.to_string(),
+            topic: topic_requests::live_topic(name, replicas, &reassignments),
+            copy_of: None,
+        };
+        existing.insert(
+            name.clone(),
+            Existing { live, defaults: DefaultConfigs::new(), inherited_keys: Vec::new() },
+        );
     }
 
     let resources: Vec<ConfigResource> = existing.keys().map(ConfigResource::topic).collect();
@@ -222,215 +374,13 @@ pub(crate) async fn observe(
 
     for (resource, entries) in client.describe_configs(&resources, None, /* with_documentation */ false).await
     {
-        let configs = topic_requests::own_configs(entries?);
-        if let Some(topic) = existing.get_mut(&resource.name) {
-            topic.configs = configs;
+        let entries = entries?;
+        if let Some(existing) = existing.get_mut(&resource.name) {
+            existing.defaults = topic_requests::default_configs(&entries);
+            existing.live.topic.configs = topic_requests::own_configs(entries);
         }
     }
     Ok(existing)
-}
-
-/// The topics that were removed from the manifest but still exist.
-fn orphaned(
-    desired: &BTreeMap<String, Topic>,
-    recorded: &BTreeSet<String>,
-    exists: impl Fn(&str) -> bool,
-) -> Vec<String> {
-    recorded.iter().filter(|name| !desired.contains_key(*name) && exists(name)).cloned().collect()
-}
-
-fn plan(
-    desired: &BTreeMap<String, Topic>,
-    existing: &BTreeMap<String, plan::objects::topic::Topic>,
-    copies: &BTreeMap<String, CopyOf>,
-    recorded: &BTreeSet<String>,
-    brokers: usize,
-) -> Result<TopicsPlan, Vec<FileError>> {
-    let mut plan = TopicsPlan::default();
-    let mut errors = Vec::new();
-    for (name, topic) in desired {
-        let Some(found) = existing.get(name) else {
-            plan.create(name, topic);
-            continue;
-        };
-
-        let refusal = |change: &Change| change.refusal(brokers);
-        let copy = copies.get(name);
-        let yielded = copy.map(|copy| copy.yielded(&topic.desired, found));
-        let changes = topics::changes(yielded.as_ref().unwrap_or(&topic.desired), found);
-        match changes.and_then(|changes| changes.iter().find_map(refusal).map_or(Ok(changes), Err)) {
-            Ok(changes) => {
-                if !recorded.contains(name) {
-                    let note =
-                        format!("topic {name}: adopted the existing topic, which now follows the file");
-                    plan.notes.push(note);
-                }
-                let unapplied = copy.and_then(|copy| copy.unapplied(&topic.desired, found, "the file"));
-                plan.notes.extend(unapplied.map(|text| format!("topic {name}: {text}")));
-                plan.change(name, &changes);
-            }
-            Err(violation) => errors.push(topic.place.error_at(&violation.path, violation.message)),
-        }
-    }
-
-    if errors.is_empty() { Ok(plan) } else { Err(errors) }
-}
-
-impl TopicsPlan {
-    fn create(&mut self, name: &str, topic: &Topic) {
-        let desired = &topic.desired;
-        self.creations.push(topic_requests::creation(name, desired));
-        let count = desired.requested_partitions().map(topics::partitions);
-        let count = count.as_deref().unwrap_or("with the cluster's num.partitions");
-        self.notes.push(format!("topic {name}: created, {count}"));
-    }
-
-    fn change(&mut self, name: &str, changes: &[Change]) {
-        for change in changes {
-            self.notes.push(format!("topic {name}: {}", change.describe("the file")));
-            if let Change::Resize { to, .. } = change {
-                self.resizes.insert(name.to_owned(), usize::try_from(*to).unwrap_or_default());
-            }
-        }
-
-        self.growths.extend(topic_requests::growth(name, changes));
-        let configs = topic_requests::config_alterations(changes);
-        if !configs.is_empty() {
-            self.alterations.insert(ConfigResource::topic(name), configs);
-        }
-    }
-}
-
-/// Applies a plan. The client id of each request names its resource for the audit log. A change that
-/// the broker rejects becomes an error at the field that requested it.
-async fn apply(
-    client: &Client<Machine>,
-    desired: &BTreeMap<String, Topic>,
-    plan: &TopicsPlan,
-) -> Result<(), UpError> {
-    let mut failed = Vec::from_iter(create(client, desired, &plan.creations).await);
-    let mut record = |names: Vec<&String>, outcomes: Vec<Result<(), ClientError>>| {
-        failed.extend(
-            names
-                .into_iter()
-                .zip(outcomes)
-                .filter_map(|(name, outcome)| Some((name.clone(), outcome.err()?))),
-        );
-    };
-    let client_for = |name: &str| {
-        desired.get(name).map_or_else(|| client.clone(), |topic| client.on_behalf_of(&topic.attribution))
-    };
-
-    let growths = plan
-        .growths
-        .iter()
-        .map(|growth| async { topic_requests::grow(&client_for(&growth.topic), growth).await });
-    let outcomes = call_separately(growths.collect()).await;
-    record(plan.growths.iter().map(|growth| &growth.topic).collect(), outcomes);
-
-    let alterations = plan.alterations.iter().map(|(topic, configs)| async {
-        topic_requests::alter_configs(&client_for(&topic.name), &topic.name, configs.clone()).await
-    });
-    let outcomes = call_separately(alterations.collect()).await;
-    record(plan.alterations.keys().map(|topic| &topic.name).collect(), outcomes);
-
-    if !plan.resizes.is_empty() {
-        let targets = resize_targets(client, &plan.resizes).await?;
-        let resizes = targets.iter().map(|(name, targets)| async {
-            let client = client_for(name);
-            first_error(
-                client
-                    .alter_partition_reassignments(targets, /* allow_replication_factor_change */ true)
-                    .await,
-            )
-        });
-        let outcomes = call_separately(resizes.collect()).await;
-        record(targets.keys().collect(), outcomes);
-    }
-
-    let mut errors = Vec::new();
-    for (name, error) in failed {
-        // Only an error response from the broker concerns the manifest; any other error is a connection problem.
-        match (&error, desired.get(&name)) {
-            (ClientError::Broker(response), Some(topic)) => {
-                let violation = refused_by_kafka(&topic.desired, response.code, response.message.as_deref());
-                errors.push(topic.place.error_at(&violation.path, violation.message));
-            }
-            _ => return Err(error.into()),
-        }
-    }
-
-    if errors.is_empty() { Ok(()) } else { Err(UpError::File(errors)) }
-}
-
-/// Creates topics of `desired`, and returns the failures.
-async fn create(
-    client: &Client<Machine>,
-    desired: &BTreeMap<String, Topic>,
-    topics: &[CreateTopic],
-) -> BTreeMap<String, ClientError> {
-    let attribute = |topic: &CreateTopic| AttributedTopic {
-        subject: desired[&topic.name].attribution.clone(),
-        topic: topic.clone(),
-    };
-    let topics: Vec<AttributedTopic> = topics.iter().map(attribute).collect();
-    topic_requests::create(client, &topics).await
-}
-
-/// The reassignments that change these topics' replication factors, by topic.
-async fn resize_targets(
-    client: &Client<Machine>,
-    resizes: &BTreeMap<String, usize>,
-) -> Result<BTreeMap<String, Reassignments>, UpError> {
-    let layout = gate::layout(client).await?;
-    let placed = layout.partitions.into_iter().map(|(partition, gate::Partition { replicas, bytes, .. })| {
-        let replication_factor = resizes.get(&partition.topic).copied().unwrap_or(replicas.len());
-        (partition, PlacedPartition { replicas, replication_factor, bytes })
-    });
-    let options = balance::Options {
-        strategy: api::RebalanceStrategy::Load,
-        leader_zones: layout.leader_zones,
-        ..Default::default()
-    };
-    let Moves { targets, .. } =
-        balance::resize(&placed.collect(), &layout.brokers, &options).map_err(|too_few| {
-            UpError::Timeout(format!(
-                "a replication factor of {} needs as many ready brokers, and the cluster has {}",
-                too_few.replication_factor, too_few.brokers
-            ))
-        })?;
-
-    let mut by_topic: BTreeMap<String, Reassignments> = BTreeMap::new();
-    for (partition, replicas) in targets {
-        by_topic.entry(partition.topic.clone()).or_default().insert(partition, Some(replicas));
-    }
-    Ok(by_topic)
-}
-
-/// Waits until each partition of these topics has a leader, for at most the client's deadline.
-async fn wait_for_leaders(client: &Client<Machine>, mut names: Vec<String>) -> Result<(), UpError> {
-    use env::Env;
-    let deadline = client.env().now() + client.config().deadline;
-    while !names.is_empty() {
-        for (name, outcome) in client.describe_topics(&std::mem::take(&mut names)).await {
-            match outcome {
-                Ok(topic) if topic.partitions.iter().all(|partition| partition.leader != NodeId::NONE) => {}
-                Err(error) if error.code() != Some(ErrorCode::UnknownTopicOrPartition) => {
-                    return Err(error.into());
-                }
-                _ => names.push(name),
-            }
-        }
-        if let Some(name) = names.first() {
-            if client.env().now() >= deadline {
-                return Err(UpError::Timeout(format!(
-                    "timed out waiting for the partitions of topic {name} to get leaders"
-                )));
-            }
-            client.env().sleep(client.config().retry_backoff_min).await;
-        }
-    }
-    Ok(())
 }
 
 #[cfg(test)]

@@ -392,10 +392,22 @@ async fn reconcile(
         restore::wait(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text))).await?;
         topic_policies::reconcile(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text)))
             .await?;
-        restore::topics::run(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text))).await?;
     }
-
     times.limit += env.now().saturating_since(times.started);
+
+    // No topic, user or group changes unless the changes of all clusters are possible.
+    let began = env.now();
+    let mut checks = Vec::new();
+    for (cluster, data_dir) in clusters.iter().zip(&mut *data_dirs) {
+        let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
+        checks.push(cluster.check(env, data_dir, times, links, &|text| emit(Event::Note(text))).await?);
+    }
+    for ((cluster, data_dir), checked) in clusters.iter().zip(&mut *data_dirs).zip(&mut checks) {
+        let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
+        cluster.restore_topics(checked, data_dir, times, links, &|text| emit(Event::Note(text))).await?;
+    }
+    times.limit += env.now().saturating_since(began);
+
     let mut all = Vec::new();
     let mut workers = Vec::new();
 
@@ -403,11 +415,12 @@ async fn reconcile(
     #[cfg(feature = "schemas")]
     let is_target =
         |cluster: &LocalCluster| links.iter().any(|link| link.with_target(cluster.name()).is_some());
-    for (cluster, data_dir) in clusters.iter().zip(data_dirs) {
+    for ((cluster, data_dir), checked) in clusters.iter().zip(data_dirs).zip(checks) {
         let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
         let nodes = nodes.drain(..cluster.nodes.len()).collect();
         let began = env.now();
-        let mut ready = cluster.reconcile(env, data_dir, times, nodes, links, &emit).await?;
+        let mut ready =
+            cluster.apply(checked, data_dir, times, nodes, &|text| emit(Event::Note(text))).await?;
         // Each changed topic and user takes its own requests, so thousands would leave no time for the later steps.
         times.limit += env.now().saturating_since(began);
 

@@ -56,18 +56,25 @@ pub(crate) struct Context<'a> {
     pub(crate) refused_serials: PathBuf,
 }
 
-/// Makes the cluster's users match `desired`, whose keys are the names of their directories.
-pub(crate) async fn reconcile(
+/// The changes that make the users match the manifest.
+pub(crate) struct UsersPlan<'a> {
+    /// The users to delete, by the names of their directories.
+    obsolete: BTreeMap<String, Record>,
+    plans: Vec<(&'a String, &'a User, Plan)>,
+}
+
+/// Plans the users of `desired`, whose keys are the names of their directories, and changes nothing.
+pub(crate) async fn check<'a>(
     context: &Context<'_>,
-    desired: &BTreeMap<String, User>,
+    desired: &'a BTreeMap<String, User>,
     mut note: impl FnMut(String),
-) -> Result<Vec<ReadyUser>, UpError> {
-    let mut store = Store::open(context.data_dir, &context.refused_serials)?;
+) -> Result<UsersPlan<'a>, UpError> {
+    let store = Store::open(context.data_dir, &context.refused_serials)?;
     if desired.is_empty() && store.records.is_empty() {
-        return Ok(Vec::new());
+        return Ok(UsersPlan { obsolete: BTreeMap::new(), plans: Vec::new() });
     }
     let client = context.client;
-    let now = Timestamp::from_millisecond(client.env().wall_clock().0).unwrap_or_default();
+    let now = now(client);
     let is_kept = |id: &String, record: &Record| {
         desired.get(id).is_some_and(|user| owned_principal(&record.status) == user.resource.principal())
     };
@@ -80,7 +87,6 @@ pub(crate) async fn reconcile(
         })?;
     }
 
-    // Nothing changes unless every user has a plan.
     let catalog = Catalog::read(client).await?;
     let refused = refused::RefusedList::parse(&store.refused()?, now);
     let mut plans = Vec::new();
@@ -131,6 +137,18 @@ pub(crate) async fn reconcile(
     if !errors.is_empty() {
         return Err(UpError::File(errors));
     }
+    Ok(UsersPlan { obsolete, plans })
+}
+
+/// Carries out the plan.
+pub(crate) async fn apply(
+    context: &Context<'_>,
+    UsersPlan { obsolete, plans }: UsersPlan<'_>,
+    mut note: impl FnMut(String),
+) -> Result<Vec<ReadyUser>, UpError> {
+    let client = context.client;
+    let now = now(client);
+    let mut store = Store::open(context.data_dir, &context.refused_serials)?;
 
     for (id, Record { mut status, .. }) in obsolete {
         let principal = owned_principal(&status);
@@ -174,6 +192,10 @@ pub(crate) async fn reconcile(
         });
     }
     Ok(ready)
+}
+
+fn now(client: &Client<Machine>) -> Timestamp {
+    Timestamp::from_millisecond(client.env().wall_clock().0).unwrap_or_default()
 }
 
 fn owned_principal(status: &KafkaUserStatus) -> Principal {

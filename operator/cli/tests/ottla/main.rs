@@ -16,3 +16,4 @@ mod start;
 mod storage_format;
 mod timeouts;
 mod up_and_down;
+mod up_verdicts;

@@ -36,14 +36,14 @@ fn a_cluster_and_its_topics() {
     let more = file()
         .replace("size: 1Gi}", "size: 1Gi, class: fast}, resources: {limits: {cpu: 2}}")
         .replace("  pools:", "  deletionPolicy: Delete\n  rack: {topologyKey: zone}\n  pools:")
-        .replace("partitions: 3", "partitions: 3, adopt: true");
+        .replace("partitions: 3", "partitions: 3, deletionPolicy: Delete");
     let more = Resources::parse("f.yaml", &more).unwrap().ignored_fields();
     for field in [
         "spec.pools[0].storage.class",
         "spec.pools[0].resources",
         "spec.rack.topologyKey",
         "spec.deletionPolicy",
-        "spec.adopt of topic orders",
+        "spec.deletionPolicy of topic orders",
     ] {
         assert!(more.iter().any(|ignored| ignored == field), "no {field} in {more:?}");
     }
@@ -113,13 +113,13 @@ fn a_field_of_many_topics_is_noted_once() {
     let topic = |number| {
         format!(
             "---\napiVersion: ottla.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {{name: t{number}}}\n\
-             spec: {{cluster: demo, adopt: true}}\n"
+             spec: {{cluster: demo, deletionPolicy: Delete}}\n"
         )
     };
     let resources =
         Resources::parse("f.yaml", &(file() + &(0..1100).map(topic).collect::<String>())).unwrap();
     assert_eq!(resources.topics.len(), 1101);
-    assert_eq!(resources.ignored_fields()[1..], ["spec.adopt of 1100 topics"]);
+    assert_eq!(resources.ignored_fields()[1..], ["spec.deletionPolicy of 1100 topics"]);
 }
 
 /// [`file`] with a grant, a super user, and users that are given as their metadata and the rest of their spec.

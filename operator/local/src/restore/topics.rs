@@ -15,9 +15,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{NOTE_INTERVAL, POLL_INTERVAL};
 use crate::UpError;
-use crate::cluster::LocalCluster;
 use crate::data_dir::DataDir;
-use crate::resources::Topic;
+use crate::resources::{Resources, Topic};
 
 /// The owner of the requests.
 const OWNER: &str = "ottla-up";
@@ -35,24 +34,20 @@ pub(crate) struct InheritedConfig {
     pub(crate) keys: BTreeSet<String>,
 }
 
-/// Returns once each topic with `spec.restore` exists. That may take any time, but a problem may last only for `limit`.
-pub(crate) async fn run(
-    env: &Machine,
-    cluster: &LocalCluster,
+/// Cancels the unfinished restores that the manifest no longer has, and records the finished ones.
+pub(crate) async fn settle(
+    client: &Client<Machine>,
+    resources: &Resources,
     data_dir: &mut DataDir,
-    limit: Duration,
     note: impl Fn(String),
 ) -> Result<(), UpError> {
-    let topics = &cluster.resources.topics;
-    let has_bucket = cluster.resources.cluster.spec.remote_storage.is_some();
-    let has_restores = topics.values().any(|topic| topic.restore.is_some());
-    if !has_bucket && !has_restores && data_dir.state.inherited_configs.is_empty() {
+    let topics = &resources.topics;
+    let has_bucket = resources.cluster.spec.remote_storage.is_some();
+    if !has_bucket && data_dir.state.inherited_configs.is_empty() {
         return Ok(());
     }
 
-    let client = cluster.admin(env, limit)?;
-    cluster.wait_for_brokers(&client, &data_dir.state.cluster_id, env.now() + limit).await?;
-    let known = topic_restore::recovery(&client).await?.topic_restores;
+    let known = topic_restore::recovery(client).await?.topic_restores;
     for outdated in known.iter().filter(|state| is_outdated(state, topics)) {
         let client = topics
             .get(&outdated.topic)
@@ -63,27 +58,36 @@ pub(crate) async fn run(
             outdated.topic
         ));
     }
+    record(client, topics, &known, data_dir).await
+}
 
+/// Returns once each topic with `spec.restore` exists. That may take any time, but a problem may last only for `limit`.
+pub(crate) async fn run(
+    client: &Client<Machine>,
+    resources: &Resources,
+    data_dir: &mut DataDir,
+    limit: Duration,
+    note: impl Fn(String),
+) -> Result<(), UpError> {
+    let topics = &resources.topics;
     let existing = client.all_topics().await?;
-    let mut restored: BTreeSet<&str> = BTreeSet::new();
-    for (name, topic) in topics {
-        let is_restored =
-            |state: &TopicRestoreState| state.topic == *name && is_requested_by(&state.requester, OWNER);
-        if known.iter().any(is_restored) {
-            restored.insert(name);
-        }
+    let mut known = topic_restore::recovery(client).await?.topic_restores;
 
+    for (name, topic) in topics {
         let Some(spec) = &topic.restore else { continue };
         if !existing.topics.contains_key(name) {
-            let state = restore(&client, name, topic, spec, limit, &note).await?;
+            let state = restore(client, name, topic, spec, limit, &note).await?;
             note(format!("topic {name} {}", describe(&topic_restore::observed(&state).status)));
-            restored.insert(name);
-        } else if !restored.contains(name.as_str()) {
+            known.push(state);
+        } else if !known.iter().any(|state| is_own_restore(state, name)) {
             note(format!("topic {name}: spec.restore has no effect, because the topic already exists"));
         }
     }
+    record(client, topics, &known, data_dir).await
+}
 
-    record(&client, topics, &restored, &known, data_dir).await
+fn is_own_restore(state: &TopicRestoreState, name: &str) -> bool {
+    state.topic == name && is_requested_by(&state.requester, OWNER)
 }
 
 /// Whether an earlier start has left an unfinished restore that the manifest no longer has.
@@ -155,34 +159,39 @@ fn is_final(refusal: &RemoteProblem) -> bool {
         && fault_verdict(&refusal.reason, &refusal.message).health == Health::Stalled
 }
 
-/// Records the `restored` topics as the manifest's own, and which configs each topic still inherits. `known` also has the
+/// Records the topics that a manifest has restored as its own, and which configs each topic still inherits. `known` also has the
 /// restores that a command has requested.
 async fn record(
     client: &Client<Machine>,
     topics: &BTreeMap<String, Topic>,
-    restored: &BTreeSet<&str>,
     known: &[TopicRestoreState],
     data_dir: &mut DataDir,
 ) -> Result<(), UpError> {
     let mut owned = data_dir.state.topics.clone();
+    let mut records = data_dir.state.topic_records.clone();
     let mut inherited = data_dir.state.inherited_configs.clone();
 
     let metadata = client.all_topics().await?;
     let id_of = |name: &str| metadata.topics.get(name).map(|topic| topic.id.to_string());
     inherited.retain(|name, config| id_of(name).as_ref() == Some(&config.topic_id));
 
-    for (name, live) in crate::topics::observe(client, topics).await? {
-        let Some(topic_id) = id_of(&name) else { continue };
+    for (name, existing) in crate::topics::observe(client, topics).await? {
+        let topic_id = existing.live.id;
         let topic = &topics[&name];
 
         // The topic may also have come back with its whole cluster, into a new data directory.
-        let is_own = restored.contains(name.as_str()) || (topic.restore.is_some() && !owned.contains(&name));
-        if is_own || known.iter().any(|state| state.topic_id.to_string() == topic_id) {
-            let keys = live.configs.into_keys().collect();
-            inherited.entry(name.clone()).or_insert(InheritedConfig { topic_id, keys });
-        }
+        let is_of_cluster =
+            data_dir.state.restore.is_some() && topic.restore.is_some() && !owned.contains(&name);
+        let is_own = is_of_cluster || known.iter().any(|state| is_own_restore(state, &name));
         if is_own {
             owned.insert(name.clone());
+            if records.get(&name).is_some_and(|record| record.topic_id.as_ref() != Some(&topic_id)) {
+                records.remove(&name);
+            }
+        }
+        if is_own || known.iter().any(|state| state.topic_id.to_string() == topic_id) {
+            let keys = existing.live.topic.configs.into_keys().collect();
+            inherited.entry(name.clone()).or_insert(InheritedConfig { topic_id, keys });
         }
 
         let Some(config) = inherited.get_mut(&name) else { continue };
@@ -190,5 +199,5 @@ async fn record(
     }
 
     data_dir.record_inherited_configs(inherited)?;
-    data_dir.record_topics(owned)
+    data_dir.record_topics((owned, records))
 }

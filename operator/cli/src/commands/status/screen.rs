@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::{is_healthy, items, text};
 use crate::terminal::output::{self, Row, counted, join};
+use crate::terminal::size::format_bytes;
 
 /// The size of one screen.
 pub const LINES_MAX: usize = 40;
@@ -203,7 +204,18 @@ fn unmanaged(all: &Value) -> Vec<String> {
         let more = if names.len() < count { ", and more" } else { "" };
         Some(format!("{}: {}{more}", counted(count, noun), names.join(", ")))
     };
-    kinds.into_iter().filter_map(line).collect()
+    retained_topics(&all["retainedTopics"]).into_iter().chain(kinds.into_iter().filter_map(line)).collect()
+}
+
+/// The line of the topics that have outlived their resources, with their sizes.
+fn retained_topics(retained: &Value) -> Option<String> {
+    let count = retained["count"].as_u64().filter(|count| *count > 0)? as usize;
+    let with_size =
+        |topic: &Value| format!("{} ({})", text(&topic["name"]), format_bytes(topic["sizeBytes"].as_i64()));
+    let names = Vec::from_iter(items(&retained["largest"]).iter().map(with_size));
+
+    let more = if names.len() < count { ", and more" } else { "" };
+    Some(format!("{}: {}{more}", counted(count, "retained topic"), names.join(", ")))
 }
 
 /// The messages of the problems with these severities, except those that have a line of their own.
