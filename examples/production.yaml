@@ -72,7 +72,6 @@ metadata:
 spec:
   cluster: production
   partitions: 12
-  deletionPolicy: Retain              # deleting this resource keeps the records
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaUser

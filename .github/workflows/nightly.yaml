@@ -43,7 +43,7 @@ jobs:
         - rolling-restart operator operator-kills registry-kubernetes console-kubernetes diagnostics-kubernetes
         - beside-strimzi pods listeners shared-rules platforms
         - gitops gitops-lint pull-requests client-moves incidents
-        - flux cert-manager newest-kubernetes
+        - flux reverts cert-manager newest-kubernetes
         - operations manual manual-local adoption-lint adoption
     uses: ./.github/workflows/verify.yaml
     with:

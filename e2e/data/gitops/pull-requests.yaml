@@ -36,12 +36,24 @@
   exit: 3
   line: [refused, give each its own prefix]
 
-- title: a topic is pruned without Retain
+- title: a topic is pruned, and kept
   change: &prune sed -i '1,/^---/d' base/orders.yaml
+  exit: 0
+  line: [safe, topic orders (kafka-staging/main), is kept]
+
+- title: a topic is pruned with Delete
+  before: &delete-topics |
+    cat >>staging/kustomization.yaml <<END
+    - target: {kind: KafkaTopic}
+      patch: |
+        - {op: add, path: /spec/deletionPolicy, value: Delete}
+    END
+  change: *prune
   exit: 3
   line: [data-loss, topic orders (kafka-staging/main), Retain, no backup]
 
 - title: the label accepts a loss
+  before: *delete-topics
   change: *prune
   accepted: true
   exit: 0
@@ -52,12 +64,14 @@
   exit: 3
   line: [access, user shop, at once]
 
-- title: the namespace is renamed
+- title: a namespace that may be pruned is renamed
+  before: sed -i '/annotations:/,$d' base/namespace.yaml
   change: sed -i 's/kafka-production/kafka-prod/' production/kustomization.yaml
   exit: 3
   line: [data-loss, cluster kafka-production/main, namespace deletes its PVCs]
 
 - title: Argo CD forces the sync
+  before: *delete-topics
   change: |
     echo 'commonAnnotations: {argocd.argoproj.io/sync-options: "Force=true,Replace=true"}' >>staging/kustomization.yaml
   exit: 3
@@ -71,15 +85,28 @@
       options: {allowNameChange: true}
       patch: |
         - {op: add, path: /metadata/annotations/argocd.argoproj.io~1sync-wave, value: "1"}
+        - {op: add, path: /spec/deletionPolicy, value: Delete}
     END
   exit: 3
   line: [data-loss, topic orders, records are deleted]
 
-- title: a topic is renamed without adopt
-  before: *patch-topic
+- title: a renamed resource takes its topic back
+  before: &rename-topic |
+    cat >>staging/kustomization.yaml <<END
+    - target: {kind: KafkaTopic}
+      options: {allowNameChange: true}
+      patch: |
+        - {op: add, path: /spec/topicName, value: orders}
+    END
+  change: "echo '    - {op: replace, path: /metadata/name, value: sales}' >>staging/kustomization.yaml"
+  exit: 0
+  line: [safe, topic orders, is kept]
+
+- title: a topic is renamed and keeps less, without adopt
+  before: *rename-topic
   change: |
     echo '    - {op: replace, path: /metadata/name, value: sales}' >>staging/kustomization.yaml
-    echo '    - {op: add, path: /spec/topicName, value: orders}' >>staging/kustomization.yaml
+    echo '    - {op: add, path: /spec/config/retention.ms, value: 3600000}' >>staging/kustomization.yaml
   exit: 3
   line: [refused, topic orders, spec.adopt]
 

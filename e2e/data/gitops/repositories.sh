@@ -12,10 +12,11 @@ put() {
     if [ $# -gt 0 ]; then printf '%s\n' "$@"; else cat; fi >"$file"
 }
 
-# topic NAME RETENTION
+# topic NAME RETENTION: a resource whose removal deletes its topic, under both products.
 topic() {
     if [ "$PRODUCT" = ottla ]; then
-        printf '%s\n' 'apiVersion: ottla.dev/v1alpha1' 'kind: KafkaTopic' "metadata: {name: $1}" 'spec:' '  cluster: main'
+        printf '%s\n' 'apiVersion: ottla.dev/v1alpha1' 'kind: KafkaTopic' "metadata: {name: $1}" 'spec:' '  cluster: main' \
+            '  deletionPolicy: Delete'
     else
         printf '%s\n' 'apiVersion: kafka.strimzi.io/v1beta2' 'kind: KafkaTopic' \
             "metadata: {name: $1, labels: {strimzi.io/cluster: main}}" 'spec:'

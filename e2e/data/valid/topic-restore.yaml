@@ -27,3 +27,10 @@ spec:
     until: 2027-01-31T12:00:00Z
     groups: [billing]
     supersedes: Zm9vYmFyZm9vYmFyZm9vYg
+---
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaTopic
+metadata: {name: payments}
+spec:
+  cluster: demo
+  replaces: 3bq7Zk_-RkOaLm9xTt0u1Q

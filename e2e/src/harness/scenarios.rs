@@ -42,11 +42,11 @@ fn manifest(lab: &Lab) -> Result<String> {
     Ok(text.replace(internal, &format!("{internal}  - {{name: external, port: 9094, type: nodeport}}\n")))
 }
 
-/// A `KafkaTopic` of the quickstart's cluster.
+/// A `KafkaTopic` of the quickstart's cluster, which deletes its topic.
 fn topic(name: &str, partitions: u32) -> String {
     format!(
         "apiVersion: ottla.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {{name: {name}}}\n\
-         spec: {{cluster: {CLUSTER}, partitions: {partitions}}}\n---\n"
+         spec: {{cluster: {CLUSTER}, deletionPolicy: Delete, partitions: {partitions}}}\n---\n"
     )
 }
 

@@ -182,6 +182,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("platforms", Platforms, 300, "dual-stack Services, enforced NetworkPolicies and random user IDs", &[Kubernetes, Java], super::platforms::platforms::run),
     Stage::extra("gitops", Platforms, 680, "repeated applies, Flux's pruning, a slow API server, foreign PDBs, the chart, the example fleet", &[Kubernetes], super::platforms::gitops::run),
     Stage::extra("flux", Platforms, 450, "Flux's controllers install and upgrade the example fleet, prune and restore a topic, and rebuild namespaces", &[Kubernetes, Git, Curl, Micromamba], super::platforms::flux::run),
+    Stage::extra("reverts", Platforms, 330, "under Flux's controllers, prunes and renames with default settings are reverted after 0, 5 and 60 seconds", &[Kubernetes, Git], super::platforms::reverts::run),
     Stage::extra("cert-manager", Platforms, 150, "cert-manager's controllers issue and renew the certificates of listeners under traffic", &[Kubernetes, Openssl], super::platforms::cert_manager::run),
     Stage::extra("newest-kubernetes", Platforms, 150, "the chart, the quickstart and a rolling restart on Kubernetes 1.37", &[Kubernetes], super::platforms::newest_kubernetes::run),
     Stage::gate("pull-requests", Platforms, 26, "the jobs for GitHub and GitLab on the example fleet; plans of whole repositories, and of 10,000 topics", &[Kubernetes, Git, Curl, ShellCheck], super::platforms::pull_requests::run),

@@ -14,4 +14,5 @@ pub(super) mod newest_kubernetes;
 pub(super) mod platforms;
 pub(super) mod pods;
 pub(super) mod pull_requests;
+pub(super) mod reverts;
 pub(super) mod shared_rules;

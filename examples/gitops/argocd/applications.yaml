@@ -46,5 +46,5 @@ spec:
         path: "examples/gitops/fleet/{{environment}}"
       destination: {server: https://kubernetes.default.svc, namespace: "kafka-{{environment}}"}
       syncPolicy:
-        automated: {selfHeal: true}   # no pruning: a pruned KafkaTopic deletes its records
+        automated: {selfHeal: true, prune: true}    # a user that leaves Git loses its access; a topic keeps its records
         retry: {limit: 10}            # the first sync may precede the CRDs

@@ -32,7 +32,7 @@ metadata: {name: kafka-development, namespace: flux-system}
 spec:
   sourceRef: {kind: GitRepository, name: ottla}
   path: examples/gitops/fleet/development
-  prune: false                        # a pruned KafkaTopic deletes its records
+  prune: true                         # a user that leaves Git loses its access; a topic keeps its records
   wait: true
   interval: 10m
   retryInterval: 30s                  # the first attempt may precede the CRDs
@@ -45,7 +45,7 @@ spec:
   sourceRef: {kind: GitRepository, name: ottla}
   path: examples/gitops/fleet/staging
   dependsOn: [{name: kafka-development}]
-  prune: false                        # a pruned KafkaTopic deletes its records
+  prune: true                         # a user that leaves Git loses its access; a topic keeps its records
   wait: true
   interval: 10m
   retryInterval: 30s                  # the first attempt may precede the CRDs
@@ -58,7 +58,7 @@ spec:
   sourceRef: {kind: GitRepository, name: ottla}
   path: examples/gitops/fleet/production
   dependsOn: [{name: kafka-staging}]  # a change reaches production once staging is Ready with it
-  prune: false                        # a pruned KafkaTopic deletes its records
+  prune: true                         # a user that leaves Git loses its access; a topic keeps its records
   wait: true
   interval: 10m
   retryInterval: 30s                  # the first attempt may precede the CRDs

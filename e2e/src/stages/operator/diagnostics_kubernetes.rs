@@ -56,7 +56,7 @@ spec:
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic
 metadata: {name: orders}
-spec: {cluster: open, config: {retention.ms: 123456789}}
+spec: {cluster: open, deletionPolicy: Delete, config: {retention.ms: 123456789}}
 ---
 apiVersion: v1
 kind: Secret

@@ -1,7 +1,7 @@
 //! The stage `topics`: `KafkaTopic` resources against a real API server and a real broker. It covers scale, rejected
 //! specs, drift, deletion, and an operator that is killed at any moment.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -49,6 +49,7 @@ const SCENARIOS: &[Scenario] = &[
     ("drift is reported and corrected; what matches is not written", drift),
     ("an operator that is killed 20 times converges", killed),
     ("a deleted resource deletes its own topic and no other", deleted),
+    ("by default the topic is retained, listed, and taken back unless that deletes records", retained),
     ("deleting the CRD deletes no topic", definition_deleted),
     ("resources report a missing cluster, and can be deleted without a broker", orphaned),
     ("deleting a namespace deletes no topic", namespace_deleted),
@@ -85,8 +86,13 @@ struct ManagedTopics<'a> {
     fixture: Fixture,
 }
 
-/// A `KafkaTopic`. `spec` is the rest of its spec in YAML's flow style.
+/// A `KafkaTopic` that deletes its topic, so that the scenarios try the guards of that deletion. `spec` is the rest of
+/// its spec in YAML's flow style.
 fn topic(name: &str, spec: &str) -> String {
+    topic_with_defaults(name, &format!("deletionPolicy: Delete, {spec}"))
+}
+
+fn topic_with_defaults(name: &str, spec: &str) -> String {
     format!(
         "{{apiVersion: ottla.dev/v1alpha1, kind: KafkaTopic, metadata: {{name: {name}, namespace: {NAMESPACE}}}, \
          spec: {{cluster: {CLUSTER}, {spec}}}}}\n---\n"
@@ -360,8 +366,9 @@ fn drift(managed: &mut ManagedTopics<'_>) -> Result<()> {
     managed.wait_stalled("grown", "NotPossible", &["5 partitions", "shrink to 2"])?;
     for (name, reason) in [("changed", "Drift"), ("lost", "TopicLost"), ("replaced", "TopicReplaced")] {
         managed.wait_event(name, reason)?;
-        managed.wait(name, "Ready")?;
         managed.check_live(name, 2, &[("retention.ms", "5000")])?;
+        let (_, message) = managed.wait(name, "Ready")?;
+        ensure!(message.contains("it is a new topic") == (name != "changed"), "{name}: {message}");
     }
     managed.apply(&topic("grown", "partitions: 5, config: {retention.ms: 5000}"))?;
     managed.wait("grown", "Ready")?;
@@ -376,6 +383,8 @@ fn drift(managed: &mut ManagedTopics<'_>) -> Result<()> {
 fn killed(managed: &mut ManagedTopics<'_>) -> Result<()> {
     const TOPICS: usize = 10;
     let name = |round: usize, number: usize| format!("killed-{round}-{number}");
+    // Without a topic ID in its status, a resource cannot show that the topic is its own, and may keep it.
+    let mut doubtful = BTreeSet::new();
     for round in 0..KILLS {
         let new = (0..TOPICS).map(|number| topic(&name(round, number), "partitions: 1"));
         let before = round.checked_sub(1);
@@ -387,6 +396,11 @@ fn killed(managed: &mut ManagedTopics<'_>) -> Result<()> {
             .iter()
             .flat_map(|before| (TOPICS / 2..TOPICS).map(|number| name(*before, number)))
             .collect();
+        let without_id = "jsonpath={range .items[*]}{.metadata.name}={.status.topicId} {end}";
+        let listed = managed.fixture.kubectl(&["get", "kafkatopics", "-o", without_id])?;
+        let unconfirmed = listed.split_whitespace().filter_map(|entry| entry.strip_suffix('='));
+        doubtful.extend(unconfirmed.map(str::to_owned).filter(|name| gone.contains(name)));
+
         let started = Instant::now();
         let moment = Duration::from_millis(round as u64 * 40);
         let kubernetes = managed.fixture.kubernetes();
@@ -428,9 +442,11 @@ fn killed(managed: &mut ManagedTopics<'_>) -> Result<()> {
         Ok((found == expected).then_some(()))
     });
     waited.with_context(|| format!("{found:?}"))?;
+    ensure!(doubtful.len() < (KILLS - 1) * TOPICS / 2, "no topic was certain to be deleted");
     let live = managed.kafka(|client| async move {
         let topics = client.all_topics().await?.topics.clone();
-        let ours = topics.into_iter().filter(|(name, _)| name.starts_with("killed-"));
+        let ours =
+            topics.into_iter().filter(|(name, _)| name.starts_with("killed-") && !doubtful.contains(name));
         Ok(ours.map(|(name, topic)| (name, topic.partitions.len())).collect::<BTreeMap<_, _>>())
     })?;
     ensure!(live == expected, "Kafka has the topics {live:?}");
@@ -445,6 +461,24 @@ fn deleted(managed: &mut ManagedTopics<'_>) -> Result<()> {
     managed.fixture.kubectl(&["delete", "kafkatopic", "ours", "foreign"])?;
     ensure!(managed.live("ours")?.is_none(), "the topic has outlived its resource");
     ensure!(managed.live("foreign")?.is_some(), "a topic that the resource did not own was deleted");
+    Ok(())
+}
+
+fn retained(managed: &mut ManagedTopics<'_>) -> Result<()> {
+    managed.apply(&topic_with_defaults("kept", "config: {retention.ms: -1}"))?;
+    managed.wait("kept", "Ready")?;
+    let before = managed.live("kept")?.context("no topic")?.0.id;
+    managed.fixture.kubectl(&["delete", "kafkatopic", "kept"])?;
+
+    let listed = "--for=jsonpath={.status.unmanaged.retainedTopics.largest[?(@.name==\"kept\")].sizeBytes}=0";
+    managed.fixture.kubectl(&["wait", &format!("kafkacluster/{CLUSTER}"), listed, "--timeout=120s"])?;
+
+    managed.apply(&topic_with_defaults("renamed", "topicName: kept"))?;
+    managed.wait_stalled("renamed", "DeletesRecords", &["retention.ms changes from -1 to 604800000"])?;
+    managed.apply(&topic_with_defaults("renamed", "topicName: kept, config: {retention.ms: -1}"))?;
+    managed.wait("renamed", "Ready")?;
+
+    ensure!(managed.live("kept")?.context("no topic")?.0.id == before, "the topic was created again");
     Ok(())
 }
 

@@ -135,10 +135,15 @@ fn brokers_upgraded(story: &mut Story) -> Result<()> {
     shop.check_reads_all()
 }
 
-/// In production, the topic would outlive its resource.
+/// The stage `reverts` prunes topics that have the default policy.
 fn pruned(story: &mut Story) -> Result<()> {
     let fleet = story.fleet;
     let Environment { lab, shop, .. } = &mut story.staging;
+    fleet.patch(STAGING, "KafkaTopic", "/spec/deletionPolicy", "Delete".into())?;
+    fleet.sync("Let a prune delete the topic")?;
+    lab.kubectl(&["annotate", "--field-manager=ottla-cli", CLUSTER, "ottla.dev/backup=1"])?;
+    lab.wait(CLUSTER, "jsonpath={.status.backupRequest.state}=Complete")?;
+
     shop.write()?;
     fleet.remove(STAGING, "KafkaTopic", "orders")?;
     fleet.sync("Remove the topic")?;

@@ -114,6 +114,7 @@ fn topic_restored(shop: &mut Shop) -> Result<()> {
     let mut spec = lab.get(&resource)?["spec"].take();
 
     lab.kubectl(&["delete", &resource])?;
+    lab.as_admin(MAIN, &format!("topics delete {ORDERS} --yes"))?;
     ensure!(!lab.as_admin(MAIN, "topics list")?.contains(ORDERS), "the topic was not deleted");
 
     spec["restore"] = json!({"groups": ["shop.billing", "shop.shipping"]});

@@ -219,7 +219,7 @@ fn owners(rescue: &Lab, other: &Lab, old_password: &str) -> Result<()> {
     }
 
     apply_all(rescue, ("rescue", "second"), &[RELEASED, SURVIVOR])?;
-    wait(rescue, RELEASED, "TopicExists")?;
+    wait(rescue, RELEASED, "Ready")?;
     wait(rescue, SURVIVOR, "UserExists")?;
     ensure!(secret(rescue, "app", "password")? != old_password, "the password is the same");
 

@@ -1,4 +1,4 @@
-# Three nodes in different zones, which restart only in a maintenance window. Topics outlive their resources.
+# Three nodes in different zones, which restart only in a maintenance window.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: kafka-production
@@ -11,9 +11,6 @@ patches:
     - {op: replace, path: /spec/config/num.partitions, value: 12}
     - {op: add, path: /spec/rack, value: {topologyKey: topology.kubernetes.io/zone}}
     - {op: add, path: /spec/changes, value: {windows: [{cron: "0 2 * * 6", duration: 4h}]}}
-- target: {kind: KafkaTopic}
-  patch: |
-    - {op: add, path: /spec/deletionPolicy, value: Retain}
 - target: {kind: KafkaTopic, name: orders}
   patch: |
     - {op: replace, path: /spec/config/retention.ms, value: 2592000000}

@@ -76,6 +76,7 @@ impl<'a> ExternalCluster<'a> {
             "bootstrapServers": self.kafka.scram_address(),
             "tls": {"ca": {"name": LEGACY, "key": "ca.crt"}},
             "authentication": {"type": "scram-sha-512", "username": LOGIN, "password": password},
+            "mode": "Manage",
         });
         self.apply_spec(NAMESPACE, "KafkaExternalCluster", name, connection, fields)
     }
@@ -91,7 +92,9 @@ impl<'a> ExternalCluster<'a> {
 
     /// Applies a resource of the external cluster. `fields` are the rest of its spec, in YAML's flow style.
     pub(super) fn apply(&self, kind: &str, name: &str, fields: &str) -> Result<()> {
-        self.apply_spec(NAMESPACE, kind, name, json!({"cluster": LEGACY}), fields)
+        // The scenarios show that only `allowDeletion` and the topic's ID keep it from being deleted.
+        let policy = (kind == "KafkaTopic").then_some("Delete");
+        self.apply_spec(NAMESPACE, kind, name, json!({"cluster": LEGACY, "deletionPolicy": policy}), fields)
     }
 
     pub(super) fn apply_spec(

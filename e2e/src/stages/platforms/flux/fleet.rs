@@ -1,6 +1,6 @@
 //! The repository with `examples/gitops`, the edits that the stage commits, and Flux's view of them.
 //!
-//! It differs from the example in three ways. Flux prunes. Staging and production have a backup and a second user. The
+//! It differs from the example in two ways. Staging and production have a backup and a second user. The
 //! chart is committed as rendered manifests, because Flux's helm-controller does not run here.
 
 use std::fs;
@@ -72,7 +72,7 @@ impl<'a> Fleet<'a> {
                 object["metadata"]["name"] = OPERATOR.into();
                 object["spec"] = json!({"sourceRef": source, "path": OPERATOR, "prune": true, "wait": true, "interval": "10m"});
             }
-            _ => object["spec"]["prune"] = true.into(),
+            _ => {}
         }
         object
     }

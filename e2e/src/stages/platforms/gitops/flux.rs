@@ -41,7 +41,11 @@ pub fn sync(lab: &Lab, manifests: &str) -> Result<()> {
 }
 
 fn topic(resource: &str, name: &str) -> String {
-    manifest("KafkaTopic", resource, json!({"cluster": "main", "topicName": name, "adopt": true}))
+    manifest(
+        "KafkaTopic",
+        resource,
+        json!({"cluster": "main", "topicName": name, "deletionPolicy": "Delete"}),
+    )
 }
 
 pub fn pruning(lab: &Lab) -> Result<()> {

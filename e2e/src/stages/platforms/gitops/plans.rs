@@ -25,7 +25,7 @@ const COMMITS: [Commit; 8] = [
     }),
     ("pruned and renamed topics, a pruned user and a removed ACL", |git| {
         git.0.retain(|name, _| !["scratch", "retained", "old", "audit"].contains(name));
-        git.0.insert("new", ("KafkaTopic", json!({"cluster": "main", "topicName": "old", "adopt": true})));
+        git.0.insert("new", ("KafkaTopic", json!({"cluster": "main", "topicName": "old"})));
         git.spec("shop")["authorization"]["acls"][0]["operations"] = json!(["Write"]);
     }),
     ("a second broker", |git| {
@@ -76,8 +76,8 @@ fn first_commit() -> Git {
         ("main", ("KafkaCluster", main)),
         ("edge", ("KafkaCluster", cluster_spec())),
         ("clicks", ("KafkaTopic", json!({"cluster": "edge"}))),
-        ("scratch", ("KafkaTopic", json!({"cluster": "main"}))),
-        ("retained", ("KafkaTopic", json!({"cluster": "main", "deletionPolicy": "Retain"}))),
+        ("scratch", ("KafkaTopic", json!({"cluster": "main", "deletionPolicy": "Delete"}))),
+        ("retained", ("KafkaTopic", json!({"cluster": "main"}))),
         ("old", ("KafkaTopic", json!({"cluster": "main"}))),
         ("shop", ("KafkaUser", user.clone())),
         ("audit", ("KafkaUser", user)),

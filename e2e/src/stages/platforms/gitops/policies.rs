@@ -140,7 +140,11 @@ fn cluster(policies: &str, max_users: u32) -> String {
 }
 
 fn topic(name: &str, partitions: u32) -> String {
-    resource("KafkaTopic", name, &format!("cluster: shared, partitions: {partitions}"))
+    resource(
+        "KafkaTopic",
+        name,
+        &format!("cluster: shared, deletionPolicy: Delete, partitions: {partitions}"),
+    )
 }
 
 fn resource(kind: &str, name: &str, spec: &str) -> String {

@@ -125,8 +125,13 @@ pub fn all_kinds(lab: &Lab) -> Result<()> {
 }
 
 pub fn partitions(lab: &Lab) -> Result<()> {
-    let topic =
-        |name: &str| manifest("KafkaTopic", name, json!({"cluster": "main", "adopt": name == "legacy"}));
+    let topic = |name: &str| {
+        manifest(
+            "KafkaTopic",
+            name,
+            json!({"cluster": "main", "adopt": name == "legacy", "deletionPolicy": "Delete"}),
+        )
+    };
     let expect = |name: &str, count: u32| -> Result<()> {
         let found = wait_reason(lab, &format!("okt/{name}"), "Ready")?;
         ensure!(found["status"]["partitions"] == count && found["spec"]["partitions"].is_null(), "{found}");

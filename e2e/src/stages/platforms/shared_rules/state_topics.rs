@@ -38,8 +38,7 @@ pub(super) fn run(lab: &Lab) -> Result<()> {
 
 fn survives_adoptions(lab: &Lab, topic: &str) -> Result<()> {
     let tenant = lab.in_namespace(TENANT);
-    let mut spec =
-        json!({"cluster": "c", "clusterNamespace": lab.namespace, "topicName": topic, "adopt": true});
+    let mut spec = json!({"cluster": "c", "clusterNamespace": lab.namespace, "topicName": topic, "adopt": true, "deletionPolicy": "Delete"});
 
     apply(&tenant, "KafkaTopic", "t", spec.clone())?;
     expect(&tenant, "okt/t", "Ready=False TopicProtected", &[topic])?;

@@ -35,10 +35,12 @@ pub fn same_fields(context: &Context) -> Result<()> {
     // Only Kafka tells a new data directory that the retention was inherited.
     has_topic(start("rebuilt", conditional, "")?)?;
 
-    let empty = start("empty", "null", "")?;
-    let notes = std::fs::read_to_string(empty.log())?;
-    ensure!(notes.contains("NOTHING WAS RESTORED"), "an empty cluster on the backup printed: {notes}");
-    empty.stop(Signal::TERM)
+    let refusal = start("empty", "null", "").err().map(|error| format!("{error:#}"));
+    ensure!(
+        refusal.as_ref().is_some_and(|text| text.contains("BucketOwnedByOtherCluster")),
+        "the refusal of an empty cluster on the backup is {refusal:?}"
+    );
+    Ok(())
 }
 
 /// Checks the records and the restored config, and stops the cluster.

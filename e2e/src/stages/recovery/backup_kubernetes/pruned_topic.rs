@@ -14,15 +14,16 @@ const EVENTS: &str = "kafkatopic/team.events";
 const GROUP: &str = "team.billing";
 const THROTTLE: &str = "ottla.remote.restore.max.bytes.per.second";
 
-/// Only the point that the operator requests before the deletion has the last records.
+/// The last records are only in what the leader uploads when the topic is deleted.
 pub fn comes_back(git: &Lab) -> Result<()> {
     apply(
         git,
         "KafkaTopic",
         NAME,
-        &json!({"cluster": "main", "partitions": 1, "config": {"retention.ms": -1}}),
+        &json!({"cluster": "main", "partitions": 1, "config": {"retention.ms": -1}, "deletionPolicy": "Delete"}),
     )?;
     git.wait_ready(EVENTS)?;
+    write_point(git)?;
 
     for count in [10, 20] {
         git.produce("main", NAME, &records(count - 10..count - 5))?;
@@ -30,6 +31,10 @@ pub fn comes_back(git: &Lab) -> Result<()> {
         git.produce("main", NAME, &records(count - 5..count))?;
         git.kubectl(&["delete", EVENTS])?;
         ensure!(!is_listed(git, NAME)?, "the pruned topic is left");
+
+        apply(git, "KafkaTopic", NAME, &json!({"cluster": "main", "clusterNamespace": "git"}))?;
+        stall(git, EVENTS, "TopicInBackup")?;
+        ensure!(!is_listed(git, NAME)?, "a plain revert has created an empty topic");
 
         apply_restore(git, NAME, json!({"groups": [GROUP]}))?;
         wait(git, EVENTS, "Ready")?;
@@ -51,7 +56,7 @@ pub fn comes_back(git: &Lab) -> Result<()> {
 fn keeps_its_configs_for_a_new_resource(git: &Lab) -> Result<()> {
     patch(git, EVENTS, &json!({"deletionPolicy": "Retain"}))?;
     git.kubectl(&["delete", EVENTS])?;
-    apply(git, "KafkaTopic", NAME, &json!({"cluster": "main", "adopt": true}))?;
+    apply(git, "KafkaTopic", NAME, &json!({"cluster": "main"}))?;
     git.wait_ready(EVENTS)?;
 
     let status = git.get(EVENTS)?["status"].take();
@@ -149,7 +154,9 @@ pub fn superseded(git: &Lab) -> Result<()> {
 }
 
 fn apply_restore(lab: &Lab, name: &str, restore: Value) -> Result<()> {
-    apply(lab, "KafkaTopic", name, &json!({"cluster": "main", "clusterNamespace": "git", "restore": restore}))
+    let spec =
+        json!({"cluster": "main", "clusterNamespace": "git", "restore": restore, "deletionPolicy": "Delete"});
+    apply(lab, "KafkaTopic", name, &spec)
 }
 
 fn consume_as_group(git: &Lab) -> Result<Vec<String>> {
