@@ -4,3 +4,4 @@ kind: KafkaExternalCluster
 metadata: {name: legacy}
 spec:
   bootstrapServers: kafka.example.com
+  mode: Observe

@@ -4,5 +4,6 @@ kind: KafkaExternalCluster
 metadata: {name: msk}
 spec:
   bootstrapServers: kafka.example.com:9098
+  mode: Observe
   tls: {}
   authentication: {type: aws-iam}

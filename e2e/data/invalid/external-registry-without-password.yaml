@@ -4,4 +4,5 @@ kind: KafkaExternalCluster
 metadata: {name: legacy}
 spec:
   bootstrapServers: kafka.example.com:9092
+  mode: Observe
   schemaRegistry: {url: "https://registry.example.com", username: ottla}

@@ -125,3 +125,10 @@
   - target: {cluster: other}
   - target: {cluster: west, clusterNamespace: other}
   - target: {bootstrapServers: "west.invalid:9092"}
+
+- kind: KafkaExternalCluster
+  spec: {bootstrapServers: "legacy.invalid:9092", mode: Observe}
+  statuses: [{}]
+  variants:
+  - mode: Manage
+  removals: [mode]

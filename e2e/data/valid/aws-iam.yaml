@@ -3,6 +3,7 @@ kind: KafkaExternalCluster
 metadata: {name: msk}
 spec:
   bootstrapServers: b-1.shop.a1b2c3.c2.kafka.eu-west-1.amazonaws.com:9098
+  mode: Observe
   tls: {}
   authentication: {type: aws-iam, accessKeyId: {name: aws, key: id}, secretAccessKey: {name: aws, key: secret}}
 ---

@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use crate::rule::Change;
 use crate::{
-    AnyResource, Violation, kafka_cluster, kafka_connect, kafka_connector, kafka_group, kafka_mirror_link,
-    kafka_schema, kafka_topic, kafka_user,
+    AnyResource, Violation, kafka_cluster, kafka_connect, kafka_connector, kafka_external_cluster,
+    kafka_group, kafka_mirror_link, kafka_schema, kafka_topic, kafka_user,
 };
 
 impl AnyResource {
@@ -27,7 +27,10 @@ impl AnyResource {
             (Self::KafkaCluster(old), Self::KafkaCluster(new)) => {
                 kafka_cluster::transition_violations(&Change { old, new, status })
             }
-            (Self::KafkaExternalCluster(_), Self::KafkaExternalCluster(_)) => Vec::new(),
+            (Self::KafkaExternalCluster(old), Self::KafkaExternalCluster(new)) => {
+                let spec = Change { old: &old.spec, new: &new.spec, status };
+                spec.violations(kafka_external_cluster::CHANGES, "spec")
+            }
             (Self::KafkaTopic(old), Self::KafkaTopic(new)) => {
                 Change { old, new, status }.violations(kafka_topic::TOPIC_CHANGES, "")
             }

@@ -50,6 +50,7 @@ fn check_all(context: &Context, api: &Api, mut check: impl FnMut(&str, Result<()
     }
 
     check("defaults are filled in", api.defaults());
+    check("only a new external cluster must choose its mode", api.external_mode(context));
     check("a list without merge keys is stored as it is written", api.acls(context));
     check("config values are stored as the operator reads them", api.config_values(context));
     for change in CHANGES {
@@ -340,6 +341,26 @@ impl Api<'_> {
 
     fn accepts(&self, file: &Path) -> Result<()> {
         self.0.kubectl(&["apply", "-f", &file.display().to_string()])?.success("kubectl apply").map(drop)
+    }
+
+    /// The manifest of an existing resource may go on lacking the field, whichever way a GitOps tool writes it.
+    fn external_mode(&self, context: &Context) -> Result<()> {
+        let file = context.scratch("external-mode")?.join("cluster.yaml");
+        let run = |verb: &str, mode: &str| {
+            let head =
+                "apiVersion: ottla.dev/v1alpha1\nkind: KafkaExternalCluster\nmetadata: {name: unchosen}";
+            std::fs::write(&file, format!("{head}\nspec: {{bootstrapServers: 'old:9092', {mode}}}\n"))?;
+            self.0.kubectl(&[verb, "-f", &file.display().to_string()])
+        };
+
+        let refusal = run("create", "")?.text();
+        ensure!(refusal.contains("spec.mode: Forbidden: choose a mode"), "it is not refused: {refusal}");
+        for (verb, mode) in
+            [("create", "mode: Manage"), ("apply", ""), ("replace", ""), ("replace", ""), ("delete", "")]
+        {
+            run(verb, mode)?.success(verb)?;
+        }
+        Ok(())
     }
 
     fn defaults(&self) -> Result<()> {

@@ -125,7 +125,7 @@ const EXTERNAL_CLUSTER: &str = "
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaExternalCluster
 metadata: {name: legacy}
-spec: {bootstrapServers: '127.0.0.1:9092', tls: {ca: {name: absent, key: ca.crt}}}
+spec: {bootstrapServers: '127.0.0.1:9092', mode: Observe, tls: {ca: {name: absent, key: ca.crt}}}
 ";
 
 pub fn run(context: &Context) -> Result<Tally> {

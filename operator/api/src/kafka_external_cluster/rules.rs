@@ -5,16 +5,16 @@ use std::sync::LazyLock;
 
 use serde_json::Value;
 
-use super::{ExternalRegistry, KafkaExternalClusterSpec};
+use super::{ExternalMode, ExternalRegistry, KafkaExternalClusterSpec};
 use crate::kafka_mirror_link::{self, LinkAuthenticationType};
-use crate::rule::{Rule, check};
+use crate::rule::{Rule, Transition, check, validation, validations};
 use crate::schema::{schema_of, schema_violations};
 use crate::{Violation, kafka_cluster, kafka_user};
 
 /// The schema of the spec.
 pub(crate) static SCHEMA: LazyLock<Value> = LazyLock::new(schema_of::<KafkaExternalClusterSpec>);
 
-pub(super) const SPEC: &[Rule<KafkaExternalClusterSpec>] = &[
+const SPEC: &[Rule<KafkaExternalClusterSpec>] = &[
     Rule {
         field: "bootstrapServers",
         message: "use host:port, separated by commas, as in kafka-0.example.com:9092,kafka-1.example.com:9092",
@@ -44,6 +44,21 @@ pub(super) const SPEC: &[Rule<KafkaExternalClusterSpec>] = &[
     },
 ];
 
+/// The rules for a new resource. A required field would also refuse the manifest of an existing one at its next sync.
+const CREATION: &[Rule<KafkaExternalClusterSpec>] = &[Rule {
+    field: "mode",
+    message: "choose a mode: Observe, in which the operator writes nothing and reports the differences, or Manage",
+    cel: "oldSelf.hasValue() || has(self.mode)",
+    holds: |spec| spec.mode.is_some(),
+}];
+
+pub(crate) const CHANGES: &[Transition<KafkaExternalClusterSpec>] = &[Transition {
+    field: "mode",
+    message: "without a mode the operator would begin to write: keep Observe, or set Manage",
+    cel: "has(self.mode) || !has(oldSelf.mode) || oldSelf.mode != 'Observe'",
+    holds: |change| change.new.mode.is_some() || change.old.mode != Some(ExternalMode::Observe),
+}];
+
 pub(super) const REGISTRY: &[Rule<ExternalRegistry>] = &[
     Rule {
         field: "url",
@@ -62,7 +77,26 @@ pub(super) const REGISTRY: &[Rule<ExternalRegistry>] = &[
     },
 ];
 
+/// The `x-kubernetes-validations` of the spec.
+pub(super) fn spec_validations() -> Vec<Value> {
+    let mut all = validations(SPEC, CHANGES);
+    for rule in CREATION {
+        // With this, the API server evaluates a rule that reads `oldSelf` at the creation too.
+        let mut creation = validation(rule.field, rule.message, rule.cel);
+        creation["optionalOldSelf"] = true.into();
+        all.push(creation);
+    }
+    all
+}
+
 impl KafkaExternalClusterSpec {
+    /// Why no new resource can have this spec, although an existing one may keep it.
+    pub fn creation_violations(&self) -> Vec<Violation> {
+        let mut violations = Vec::new();
+        check(CREATION, "spec", self, &mut violations);
+        violations
+    }
+
     /// Validates the spec, without looking up other resources.
     pub fn violations(&self) -> Vec<Violation> {
         let mut violations = schema_violations(&super::SCHEMA, "spec", self);

@@ -52,7 +52,7 @@ impl ManagedExternalCluster {
     pub fn connected(&self) -> Verdict {
         let deletable: Vec<String> =
             self.spec.allow_deletion.iter().map(|what| format!("{what:?}")).collect();
-        let effect = match self.spec.mode {
+        let effect = match self.spec.mode() {
             ExternalMode::Observe => "writes nothing".to_owned(),
             ExternalMode::Manage if deletable.is_empty() => "deletes nothing".to_owned(),
             ExternalMode::Manage => format!("may delete: {}", deletable.join(", ")),

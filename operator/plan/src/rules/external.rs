@@ -37,7 +37,7 @@ pub struct External {
 impl External {
     /// Whether nothing may be written.
     pub fn is_observed(&self) -> bool {
-        self.spec.mode == ExternalMode::Observe
+        self.spec.mode() == ExternalMode::Observe
     }
 
     /// Why a resource may not delete what it owns. `denial` is set if the cluster no longer accepts the resource.

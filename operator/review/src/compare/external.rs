@@ -12,7 +12,7 @@ use crate::{Change, Class, Reason};
 pub(super) const CLUSTER_FIELDS: [&str; 2] = ["spec.cluster", "spec.clusterNamespace"];
 
 pub(super) fn creation(spec: &KafkaExternalClusterSpec, lines: &mut Lines<'_>) {
-    if spec.mode == ExternalMode::Observe {
+    if spec.mode() == ExternalMode::Observe {
         lines.add(Reason::Created, "", "is observed: the operator writes nothing there");
     } else if spec.allow_deletion.is_empty() {
         lines.add(Reason::Created, "", "is managed: the operator deletes nothing there");

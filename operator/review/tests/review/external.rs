@@ -11,7 +11,7 @@ pub fn legacy() -> Repository {
         .with(
             "KafkaExternalCluster",
             "legacy",
-            &format!("{{bootstrapServers: 'old:9092', authentication: {login}}}"),
+            &format!("{{bootstrapServers: 'old:9092', authentication: {login}, mode: Manage}}"),
         )
         .with(
             "KafkaTopic",
@@ -88,7 +88,7 @@ fn only_a_link_may_use_the_login() {
 
 #[test]
 fn a_deletion_is_planned_only_if_the_cluster_allows_it() {
-    let guarded = legacy();
+    let guarded = legacy().deleting("orders");
     let open = guarded.set("legacy", "spec/allowDeletion", "[Topics, Configs, Users]");
     let without_config = |base: &Repository| base.set("orders", "spec/config", "null");
     let without_write =
@@ -138,4 +138,22 @@ fn a_move_deletes_nothing_and_cannot_be_reverted() {
 
     after.expect(&after.without("legacy"), &["…is no longer managed"]);
     before.expect(&before.without("legacy"), &["…shop/legacy", "…shop/legacy", "…is no longer managed"]);
+}
+
+#[test]
+fn only_a_new_external_cluster_must_choose_its_mode() {
+    let with = |fields: &str| {
+        Repository::default().with(
+            "KafkaExternalCluster",
+            "legacy",
+            &format!("{{bootstrapServers: 'old:9092', {fields}}}"),
+        )
+    };
+    let unset = with("");
+    expect_findings(&unset, &["Error InvalidSpec…choose a mode"]);
+    Repository::default().expect(&unset, &["refused …choose a mode"]);
+
+    unset.expect(&with("reservedUsers: ['User:admin']"), &["safe"]);
+    unset.expect(&with("mode: Manage"), &[]);
+    with("mode: Observe").expect(&unset, &["refused …keep Observe, or set Manage"]);
 }

@@ -1,7 +1,7 @@
 //! The API server judges the Rust twins of the transition rules.
 //!
 //! For each update of `e2e/data/kubernetes/transitions.yaml`, a server-side dry run and `ottla plan` must name the same fields
-//! with the same messages. Every rule of the CRDs that uses `oldSelf` must refuse at least one update.
+//! with the same messages. Every rule of the CRDs for updates must refuse at least one update.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -28,6 +28,9 @@ struct Cases {
     spec: Map<String, Value>,
     statuses: Vec<Value>,
     variants: Vec<Map<String, Value>>,
+    /// The fields that an update removes. No resource can be created without them, so that has only one direction.
+    #[serde(default)]
+    removals: Vec<String>,
 }
 
 struct Update {
@@ -84,6 +87,14 @@ fn updates(context: &Context) -> Result<Vec<Update>> {
             for status in &cases.statuses {
                 updates.push(cases.update(updates.len(), &cases.spec, &changed, status)?);
                 updates.push(cases.update(updates.len(), &changed, &cases.spec, status)?);
+            }
+        }
+
+        for field in &cases.removals {
+            let mut changed = cases.spec.clone();
+            changed.remove(field);
+            for status in &cases.statuses {
+                updates.push(cases.update(updates.len(), &cases.spec, &changed, status)?);
             }
         }
     }
@@ -168,6 +179,8 @@ fn check_coverage(context: &Context, errors: &str) -> Result<()> {
 
 fn transition_rules(value: &Value) -> Vec<&Value> {
     match value {
+        // A rule for creations, which the stage checks by itself.
+        _ if value.get("optionalOldSelf").is_some() => Vec::new(),
         _ if text(value, "/rule").contains("oldSelf") => vec![value],
         Value::Object(fields) => fields.values().flat_map(transition_rules).collect(),
         Value::Array(items) => items.iter().flat_map(transition_rules).collect(),
