@@ -6,6 +6,8 @@
 //!
 //! - [`MayStop`]: nodes may stop for a restart. Each partition keeps `min.insync.replicas` in-sync
 //!   replicas, and the metadata quorum keeps a majority.
+//! - [`MayLoseVolumes`]: pods whose PVCs are being deleted may terminate, because nodes whose volumes
+//!   stay have their partitions and a majority of the quorum.
 //! - [`MayShutDown`]: the whole cluster may stop, because no running broker has a replica that is
 //!   out of sync.
 //! - [`MayStartEmpty`]: a node may start with an empty volume, because other nodes have its data.
@@ -33,6 +35,7 @@ mod readiness;
 mod reassignment;
 mod stop;
 mod view;
+mod volume_loss;
 mod voters;
 
 pub use decommission::{MayRemove, NodeState, Unregistered, may_remove, node_state, unregister};
@@ -50,4 +53,5 @@ pub use stop::{
     MayShutDown, MayStartEmpty, MayStop, Obstacle, Stop, StopRefusal, may_shut_down, may_start_empty,
     may_stop, unavailable_partitions,
 };
+pub use volume_loss::{LossRefusal, MayLoseVolumes, may_lose_volumes};
 pub use voters::{VoterChange, change_voters};

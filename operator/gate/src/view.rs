@@ -49,7 +49,8 @@ impl View {
     }
 }
 
-async fn voters<E: Env>(client: &Client<E>) -> Result<BTreeMap<NodeId, bool>, ClientError> {
+/// The voters, and whether each has caught up.
+pub(crate) async fn voters<E: Env>(client: &Client<E>) -> Result<BTreeMap<NodeId, bool>, ClientError> {
     let quorum = client.describe_quorum().await?;
     let is_caught_up = is_caught_up(&quorum);
     Ok(quorum.voters.iter().map(|voter| (voter.id, is_caught_up(voter))).collect())

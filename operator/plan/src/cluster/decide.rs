@@ -12,7 +12,7 @@ pub(super) mod restarts;
 use k8s_openapi::api::apps::v1::StatefulSet;
 
 use super::build::{Desired, Held};
-use super::live::{approval, diagnosis, pools, restore};
+use super::live::{approval, diagnosis, pools, restore, terminating_pvcs};
 use super::validate::{Config, Valid};
 use super::{Facts, Restart, RestartReason, is_reassigning};
 use crate::Reason;
@@ -58,6 +58,8 @@ struct Situation {
     image_wait: ImageWait,
     loses_controllers: bool,
     awaits_restore: bool,
+    /// Whether a node that stays has a PVC that is being deleted.
+    loses_volumes: bool,
 }
 
 /// What a plan may do.
@@ -111,6 +113,7 @@ impl Situation {
             image_wait: image_wait(facts, &desired.restarts),
             loses_controllers: pools::loses_controllers(facts),
             awaits_restore: restore::holds_scaling(facts),
+            loses_volumes: terminating_pvcs::affects_staying_node(facts),
         }
     }
 }
@@ -175,10 +178,11 @@ fn allowed(situation: &Situation) -> Allowed {
         grows: !defers && can_start_pods,
         changes_online: !defers && !repairs,
         restarts,
-        scales: hold.is_none() && !situation.awaits_restore,
+        scales: hold.is_none() && !situation.awaits_restore && !situation.loses_volumes,
         // A controller that is not a voter reduces the quorum's fault tolerance, so only a pause defers adding it. But if
         // other controllers are being removed, all voter changes wait together: stopping halfway could leave two voters.
-        changes_voters: hold.is_none() || !(is_paused || situation.loses_controllers),
+        changes_voters: !is_paused
+            && !(situation.loses_controllers && (hold.is_some() || situation.loses_volumes)),
     }
 }
 
@@ -197,12 +201,19 @@ mod tests {
             image_wait: ImageWait::None,
             loses_controllers: false,
             awaits_restore: false,
+            loses_volumes: false,
         };
 
         let held = |hold| Situation { hold: Some(hold), ..free };
         let repairing = Situation { may_repair: true, ..held(Hold::Window) };
         let cases = [
             ("no hold", free, "creates sets updates grows online scales voters", Pods::All),
+            (
+                "a Terminating PVC, with a controller to remove",
+                Situation { loses_volumes: true, loses_controllers: true, ..free },
+                "creates sets updates grows online",
+                Pods::All,
+            ),
             ("paused", held(Hold::Paused), "defers", Pods::All),
             ("approval", held(Hold::Approval), "defers creates sets voters", Pods::All),
             (

@@ -33,6 +33,7 @@ pub(super) mod rollout;
 pub(super) mod secret_backup;
 pub(super) mod service_accounts;
 pub(super) mod stale;
+pub(super) mod terminating_pvcs;
 pub(super) mod topic_policies;
 pub(super) mod volume_attributes;
 pub(super) mod windows;

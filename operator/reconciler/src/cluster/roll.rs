@@ -1,12 +1,12 @@
 //! Rolling restarts: one pod at a time, or several of one rack together. A pod restarts after the status has announced it
 //! and the safety check has passed.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 use client::Client;
 use env::Env;
-use gate::{MayStop, Obstacle, Stop, StopRefusal};
+use gate::{MayLoseVolumes, MayStop, Obstacle, Stop, StopRefusal};
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{DeleteParams, EvictParams, Preconditions};
@@ -97,7 +97,7 @@ pub(super) async fn roll<E: Env>(
 
         match verdict {
             Ok(proof) => {
-                rolled.problem = terminate(worker, key, resource, &group, proof).await;
+                rolled.problem = terminate(worker, key, resource, facts, &group, proof).await;
                 rolled.has_restarted = rolled.problem.is_none();
                 break;
             }
@@ -130,7 +130,9 @@ async fn may_stop<E: Env>(
     facts: &Facts,
     group: &[&Restart],
     client: Option<&Client<E>>,
-) -> Result<MayStop, Problem> {
+) -> Result<(MayStop, MayLoseVolumes), Problem> {
+    let volume_proof = may_lose_volumes(facts, group, client).await?;
+
     let changes = &facts.cluster.spec.changes;
     // A broker that was the only one has records that no other has, however many brokers there are now.
     let is_alone = facts.cluster.broker_count() == 1 || group[0].was_alone;
@@ -149,7 +151,8 @@ async fn may_stop<E: Env>(
         Some(_) => None,
         None => brokers::connect(env, &plan::cluster::brokers(facts)),
     };
-    gate::may_stop(client.or(unready.as_ref()), &stop).await.map_err(|refusal| {
+    let proof = gate::may_stop(client.or(unready.as_ref()), &stop).await;
+    proof.map(|proof| (proof, volume_proof)).map_err(|refusal| {
         let message = format!("pod {} must restart, but {refusal}", group[0].pod);
         match refusal {
             StopRefusal::Obstacle(Obstacle::NoSpareReplica { .. }) => {
@@ -161,21 +164,43 @@ async fn may_stop<E: Env>(
     })
 }
 
+/// Checks that other nodes have the data of those pods of `group` whose PVCs are deleted when they terminate.
+async fn may_lose_volumes<E: Env>(
+    facts: &Facts,
+    group: &[&Restart],
+    client: Option<&Client<E>>,
+) -> Result<MayLoseVolumes, Problem> {
+    let doomed =
+        BTreeSet::from_iter(plan::cluster::nodes_with_terminating_pvcs(facts).into_iter().map(NodeId));
+    let nodes =
+        group.iter().map(|restart| NodeId(restart.node_id)).filter(|id| doomed.contains(id)).collect();
+
+    gate::may_lose_volumes(client, &nodes, &doomed).await.map_err(|refusal| {
+        let pod = &group[0].pod;
+        let message =
+            format!("pod {pod} is not restarted, because that would delete its volume, and {refusal}");
+        Problem::stalled(Reason::VolumeTerminating, message)
+    })
+}
+
 /// Terminates pods, which their StatefulSets then recreate. No other function does. The first pod is evicted if it is
 /// ready, which uses up the PDB so that nothing else can evict one; the others are then deleted. A pod that is not ready
-/// is deleted too, because its eviction would wait for other unready pods.
+/// is deleted too, because its eviction would wait for other unready pods. So are all while the PDB allows no eviction.
 async fn terminate<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     resource: &Resource,
+    facts: &Facts,
     group: &[&Restart],
-    proof: MayStop,
+    (proof, _): (MayStop, MayLoseVolumes),
 ) -> Option<Problem> {
+    let may_evict = !plan::cluster::blocks_evictions(facts);
     for (index, restart) in group.iter().enumerate() {
         if !proof.nodes().contains(&NodeId(restart.node_id)) {
             return Some(super::interrupted::unproven(&format!("restart pod {}", restart.pod)));
         }
-        match terminate_one(worker, key, resource, restart, restart.is_ready && index == 0).await {
+        match terminate_one(worker, key, resource, restart, may_evict && restart.is_ready && index == 0).await
+        {
             Ok(true) => {}
             Ok(false) => return None,
             Err(problem) => return Some(problem),

@@ -237,7 +237,11 @@ pub(super) async fn stop<E: Env>(
     let ends = plan::cluster::stopped_sets(facts);
     let next = if plan.may_scale { Next::Soon } else { Next::Late };
     let mut scaled = Scaled::untouched(facts, next);
-    if ends.is_empty() || !plan.may_scale {
+    if ends.is_empty() {
+        return scaled;
+    }
+    scaled.problems.extend(plan::cluster::stop_problem(facts));
+    if !scaled.problems.is_empty() || !plan.may_scale {
         return scaled;
     }
 

@@ -4,13 +4,16 @@
 //! have a PDB each: a broker on a local volume returns only when its Kubernetes node has been drained, which a shared PDB
 //! would prevent if a controller runs there too. A combined node counts against both limits, so a cluster that has one
 //! has a single PDB.
+//!
+//! While a PVC is `Terminating`, no pod can be evicted, because a drain would delete that volume.
 
 use api::{KafkaCluster, Role};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use crate::cluster::Facts;
-use crate::cluster::live::registry;
+use crate::cluster::live::{registry, terminating_pvcs};
 use crate::cluster::names::{Names, SERVES_CLIENTS, broker_selector, cluster_selector, labels};
 use crate::objects::object::{ObjectExt, match_labels, metadata};
 use crate::rules::workload::{Settings, UnreadyEviction, Workload};
@@ -18,6 +21,17 @@ use crate::{Kind, ObjectId};
 
 /// The PDBs that the cluster should have.
 pub(in crate::cluster) fn budgets(facts: &Facts) -> Vec<PodDisruptionBudget> {
+    let mut budgets = usual_budgets(facts);
+    if terminating_pvcs::blocks_evictions(facts) {
+        for spec in budgets.iter_mut().filter_map(|budget| budget.spec.as_mut()) {
+            spec.max_unavailable = Some(IntOrString::Int(0));
+            spec.unhealthy_pod_eviction_policy = Some("IfHealthyBudget".into());
+        }
+    }
+    budgets
+}
+
+fn usual_budgets(facts: &Facts) -> Vec<PodDisruptionBudget> {
     let cluster = &facts.cluster;
     let (main, controllers) = ids(cluster);
     let shared = budget(cluster, &main, cluster.node_count(), all_pods(cluster));

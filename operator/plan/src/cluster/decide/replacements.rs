@@ -13,6 +13,7 @@ use api::{ClusterState, LostVolume};
 use jiff::{SignedDuration, Timestamp};
 
 use crate::cluster::live::lost_volumes::{StuckNode, Symptom, stuck_nodes};
+use crate::cluster::live::terminating_pvcs::nodes_with_terminating_pvcs;
 use crate::cluster::validate::validate;
 use crate::cluster::{Concern, Facts, Problem};
 use crate::objects::object::ObjectExt;
@@ -88,6 +89,8 @@ fn hold(facts: &Facts, node: &StuckNode) -> Option<&'static str> {
         Some("spec.state is Stopped")
     } else if spec.fenced_broker == Some(node.id) {
         Some("its broker is spec.fencedBroker")
+    } else if nodes_with_terminating_pvcs(facts).contains(&node.id) {
+        Some("another PVC of its node is Terminating")
     } else if validate(facts).is_err() {
         Some("the spec is invalid")
     } else {

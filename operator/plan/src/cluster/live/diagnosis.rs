@@ -6,7 +6,9 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{ContainerStatus, PersistentVolumeClaim, Pod};
 
 use super::pvcs::{capacity, is_unused, requested};
-use super::{budgets, corrections, failed_volumes, health, lost_volumes, pods, volume_attributes};
+use super::{
+    budgets, corrections, failed_volumes, health, lost_volumes, pods, terminating_pvcs, volume_attributes,
+};
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{Concern, Facts, Problem};
 use crate::objects::event::ObjectEvent;
@@ -81,8 +83,9 @@ pub fn event_subjects(facts: &Facts) -> Vec<(ObjectId, String)> {
 
 /// The problems of the cluster's pods and volumes: for each reason, that of the first node that has it.
 pub(in crate::cluster) fn problems(facts: &Facts) -> Vec<Problem> {
-    let mut found: Vec<Problem> =
-        failed_volumes::problem(facts).into_iter().chain(health::full_volumes(facts)).collect();
+    let mut found = Vec::from_iter(terminating_pvcs::problem(facts));
+    found.extend(failed_volumes::problem(facts));
+    found.extend(health::full_volumes(facts));
     for node in nodes(facts) {
         // Its failures are those of the previous spec.
         if let Some(problem) = corrections::problem(facts, node.pool) {

@@ -7,7 +7,7 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 use render::{Placement, UNKNOWN_CLUSTER_ID};
 
-use super::{identity, pods, pvcs};
+use super::{identity, pods, pvcs, terminating_pvcs};
 use crate::cluster::Facts;
 use crate::cluster::names::PLACEMENT;
 use crate::objects::object::{ObjectExt, StatefulSetExt};
@@ -27,6 +27,9 @@ pub(in crate::cluster) fn ids(facts: &Facts) -> Vec<&ObjectId> {
 
 /// Whether an object is a stale StatefulSet or pod of this cluster that can be deleted now, without any PVC.
 pub fn is_stale(facts: &Facts, id: &ObjectId) -> bool {
+    if !terminating_pvcs::nodes_with_terminating_pvcs(facts).is_empty() {
+        return false;
+    }
     match id.kind {
         Kind::Pod => pods::find(facts, &id.name).is_some_and(|pod| has_stale_placement(facts, pod)),
         Kind::StatefulSet => facts.own_as::<StatefulSet>(id).is_some_and(|set| {
