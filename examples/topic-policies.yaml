@@ -32,7 +32,7 @@ spec:
     prefixes: [ledger.]
     allowDeletion: false
     config:
-    - {name: retention.ms, min: 31536000000}      # a year; a shorter retention would delete records too
+    - {name: retention.ms, min: 31536000000}      # a year; the retention may be shortened to this
     - {name: retention.bytes, oneOf: [-1]}
     - {name: cleanup.policy, oneOf: [delete]}
   userNamespaces:

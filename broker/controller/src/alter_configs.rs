@@ -273,6 +273,9 @@ fn alter(
     {
         policies.config_change(topic, &records)?;
     }
+    if resource.kind == ConfigResourceType::Broker {
+        policies.default_change(resource, &records)?;
+    }
     Ok(records)
 }
 

@@ -1,12 +1,15 @@
 //! Enforces the topic policies of [`security::topic_policy`], which are stored as one cluster-wide broker config.
 //!
-//! Every decision that creates, changes or deletes a topic passes its result through a [`PolicyCheck`], after all of Kafka's
-//! own checks. Three things do not: the restore of a whole cluster, the cancellation of a topic's restore, and the
+//! Every decision that creates, changes or deletes a topic, or changes its defaults, passes its result through a
+//! [`PolicyCheck`], after all of Kafka's own checks.
+//!
+//! Three things do not: the restore of a whole cluster, the cancellation of a topic's restore, and the
 //! cancellation of a reassignment. Each returns to an earlier state.
 //!
 //! Stored policies that this release cannot read refuse every change that a policy could refuse, until they are replaced.
 
 mod check;
+mod losses;
 mod resolve;
 mod state;
 mod validation;
@@ -19,6 +22,7 @@ use security::topic_policy::{CONFIG_KEY, InvalidPolicies};
 use crate::ApiError;
 use crate::config::NodeConfigs;
 pub(crate) use check::PolicyCheck;
+pub(crate) use resolve::target_replica_count;
 pub use resolve::{DeclaredTopic, resolve_policy_topic};
 pub use state::{PolicyJournal, PolicyState};
 pub(crate) use validation::check_new_value;

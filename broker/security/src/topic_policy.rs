@@ -5,6 +5,7 @@
 //! - Every policy that covers a topic applies. Their order means nothing.
 //! - The resulting topic is checked, with its defaults resolved, and never the request or who sent it.
 //! - A violation that exists may stay or shrink. Only a new or larger one counts against a change.
+//! - A policy against deletions refuses every change after which a topic keeps less, except within its own bounds.
 //!
 //! This module does not know which config keys exist, or their defaults. The crate `controller` does.
 
@@ -102,10 +103,15 @@ impl Policies {
     /// The keys that [`Topic::configs`] needs for a complete verdict on a change.
     pub fn config_names(&self) -> BTreeSet<&str> {
         let mut names = self.rule_config_names();
-        if self.iter().any(|policy| policy.allow_deletion == Some(false)) {
-            names.extend(Loss::ALL.into_iter().filter(|loss| loss.is_deletion()).map(|loss| loss.key()));
+        if self.restricts_deletion() {
+            names.extend(Loss::ALL.map(Loss::key));
         }
         names
+    }
+
+    /// Whether any policy has `allowDeletion: false`.
+    pub fn restricts_deletion(&self) -> bool {
+        self.iter().any(|policy| policy.allow_deletion == Some(false))
     }
 
     /// The keys that [`Self::violations`] needs.

@@ -102,6 +102,9 @@ changes:
 - {name: a warning allows the change, command: create, topics: [{name: trial.a}], codes: [0]}
 - {name: invalid policies, library: Java, command: alter, config: {ottla.topic.policies: "{}"}, codes: [40], says: version}
 - {name: a tenant removes the policies, library: Java, user: guest, command: alter, config: {ottla.topic.policies: ""}, codes: [31]}
+- {name: a protected topic's retention, command: alter, topic: ledger.entries, config: {retention.ms: "1"}, codes: [44]}
+- {name: a default that it inherits, library: Java, command: alter, config: {log.cleanup.policy: compact}, codes: [44], says: protected by policy 'ledger'}
+- {name: its own value, command: alter, topic: ledger.entries, config: {cleanup.policy: delete}, codes: [0]}
 - {name: a default may cause violations, library: Java, command: alter, config: {log.cleanup.policy: compact}, codes: [0]}
 
 # That broker's samples at the end.
@@ -110,7 +113,7 @@ metrics:
 - ottla_policy_violations{policy="small"} 0
 - ottla_policy_violations{policy="trial"} 1
 - ottla_policy_violating_changes_total{policy="trial",action="Warn"} 1
-- ottla_policy_violating_changes_total{policy="ledger",action="Deny"} 3
+- ottla_policy_violating_changes_total{policy="ledger",action="Deny"} 5
 
 # The three nodes of examples/topic-policies.yaml.
 example:

@@ -27,6 +27,7 @@ mod registry;
 mod remote;
 mod resources;
 mod restore;
+mod retention_defaults;
 pub mod running;
 mod schemas;
 mod security;

@@ -10,10 +10,10 @@ use env::machine::Machine;
 use model::ErrorCode;
 use plan::rules::policies::{self, CONFIG_KEY, Policies};
 
-use crate::UpError;
 use crate::cluster::LocalCluster;
 use crate::data_dir::DataDir;
 use crate::resources::Resources;
+use crate::{UpError, retention_defaults};
 
 const FIELD: &str = "spec.topicPolicies";
 const RETRY_BACKOFF: Duration = Duration::from_millis(50);
@@ -26,8 +26,22 @@ pub(crate) fn declared(resources: &Resources) -> Result<Policies, UpError> {
         .map_err(|violation| resources.place.error_at(&violation.path, violation.message).into())
 }
 
-/// Sets the manifest's policies, or removes those of an earlier manifest.
+/// Sets the manifest's policies, and then the defaults that they have to check.
 pub(crate) async fn reconcile(
+    env: &Machine,
+    cluster: &LocalCluster,
+    data_dir: &mut DataDir,
+    limit: Duration,
+    note: impl Fn(String),
+) -> Result<(), UpError> {
+    set_policies(env, cluster, data_dir, limit, note).await?;
+
+    let client = cluster.admin(env, limit)?;
+    retention_defaults::apply(&client, &cluster.resources, data_dir, &cluster.nodes[0].dir).await
+}
+
+/// Sets the manifest's policies, or removes those of an earlier manifest.
+async fn set_policies(
     env: &Machine,
     cluster: &LocalCluster,
     data_dir: &mut DataDir,

@@ -66,6 +66,8 @@ pub use live::restore::is_restoring;
 pub use live::secret_backup::{awaits_secrets, secret_backup};
 pub use live::service_accounts::{SIGNING_KEYS_CURRENT, ServiceAccountFacts};
 pub use live::stale::is_stale;
+pub use live::terminating_pvcs::{blocks_evictions, nodes_with_terminating_pvcs, stop_problem};
+pub use live::topic_policies::{defaults_to_check, has_current_policies};
 pub use live::volume_attributes::dropped_attributes_class;
 pub use names::{PREVIEW, RENEW_CERTIFICATES, object_ids};
 pub use problem::{Concern, Problem};

@@ -11,6 +11,7 @@ pub mod peers;
 pub mod policies;
 pub mod recovery;
 pub mod redact;
+pub mod retention_defaults;
 pub mod secret_access;
 pub mod state_topics;
 pub mod tiering;

@@ -5,6 +5,7 @@ use model::ErrorCode::PolicyViolation;
 use security::topic_policy::{Action, CONFIG_KEY, Policies, THROTTLE_KEYS, Totals, refusal};
 
 use super::reassignments::on;
+use super::tiering::change;
 use super::topics::topic;
 use super::*;
 
@@ -135,7 +136,8 @@ fn unreadable_policies_refuse_changes_but_not_the_operation_of_the_cluster() {
     assert_eq!(world.create_code(topic("__consumer_offsets", 1, 1)), OK);
     assert_eq!(world.set_config(TOPIC, "t", THROTTLE_KEYS[0], "*"), OK);
     assert_eq!(world.reassign("t", 0, Some(&[2])), OK);
-    assert_eq!(world.set_config(BROKER, "", "log.retention.ms", "1"), OK);
+    assert_eq!(world.set_config(BROKER, "", "log.retention.ms", "1"), PolicyViolation);
+    assert_eq!(world.set_config(BROKER, "", "log.segment.bytes", "2000000"), OK);
 
     assert_eq!(world.set_policy(r#""partitions":{"max":1}"#), OK);
     assert_eq!(world.create_code(topic("new", 1, 1)), OK);
@@ -170,4 +172,52 @@ fn replacing_the_cluster_defaults_keeps_the_policies() {
         decide_alter_configs(&world.context(), &AlterConfigsRequest { resources, validate_only: false });
     world.append(decision);
     assert_eq!(Vec::from_iter(world.image.config(&ConfigResource::cluster_default()).keys()), [CONFIG_KEY]);
+}
+
+/// A cluster whose default keeps records for ever, with the protected topic `t`.
+fn protected() -> World {
+    let mut world = World::with_broker();
+    world.create_code(on("t", &[1]));
+    change(&mut world, "", "log.retention.ms=-1").unwrap();
+    assert_eq!(world.set_policy(r#""prefixes":["t"],"allowDeletion":false"#), OK);
+    world
+}
+
+#[test]
+fn a_default_may_delete_records_only_if_no_protected_topic_inherits_it() {
+    let world = &mut protected();
+    world.create_code(on("other", &[1]));
+    for resource in ["", "1"] {
+        for text in ["log.retention.ms=5", "log.retention.bytes=5", "log.cleanup.policy=compact"] {
+            let refusal = change(world, resource, text).unwrap_err();
+            assert!(refusal.starts_with("topic 't' is protected by policy 'p'"), "{refusal}");
+        }
+    }
+    change(world, "", "log.retention.ms").unwrap_err();
+
+    change(world, "t", "retention.ms=-1").unwrap();
+    change(world, "1", "log.retention.ms=5").unwrap();
+    // Only broker 1 would delete the records.
+    change(world, "t", "retention.ms").unwrap_err();
+    change(world, "1", "log.retention.ms").unwrap();
+    change(world, "t", "retention.ms").unwrap();
+}
+
+#[test]
+fn two_harmless_changes_in_one_request_delete_no_records_together() {
+    use wire::alter_configs_request::{AlterConfigsRequest, AlterConfigsResource};
+
+    // Each of these replacements removes the resource's only value.
+    let topic =
+        AlterConfigsResource { resource_type: TOPIC, resource_name: "t".into(), ..Default::default() };
+    let defaults = AlterConfigsResource { resource_type: BROKER, ..Default::default() };
+
+    for resources in [vec![topic.clone(), defaults.clone()], vec![defaults, topic]] {
+        let world = &mut protected();
+        change(world, "t", "retention.ms=-1").unwrap();
+
+        let request = AlterConfigsRequest { resources, validate_only: false };
+        let responses = world.append(decide_alter_configs(&world.context(), &request)).responses;
+        assert_eq!(Vec::from_iter(responses.iter().map(|it| code(it.error_code))), [OK, PolicyViolation]);
+    }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use image::{ConfigResource, PartitionRegistration, TopicImage};
+use image::{ConfigResource, MetadataImage, PartitionRegistration, TopicImage};
 use model::ErrorCode;
 use security::topic_policy::{
     Action, CONFIG_KEY, InvalidPolicies, Policies, THROTTLE_KEYS, Topic, Totals, Usage, Violation,
@@ -11,6 +11,7 @@ use security::topic_policy::{
 use wire::create_topics_request::CreatableTopic;
 use wire::{ConfigRecord, MetadataRecord};
 
+use super::losses::ConfigChange;
 use super::resolve::{declared_topic, effective_configs, existing_topic, target_replica_count};
 use super::{DeclaredTopic, PolicyJournal, PolicyState};
 use crate::config::NodeConfigs;
@@ -24,6 +25,9 @@ pub(crate) struct PolicyCheck<'a> {
     policies: Result<Arc<Policies>, InvalidPolicies>,
     /// `None` until a change needs them.
     totals: Option<Totals>,
+    /// The image with the config changes that have passed, unless no policy protects records. Two changes that are each
+    /// harmless may delete records together: the reset of a topic's retention, and a lower default.
+    changed: Option<MetadataImage>,
     journal: PolicyJournal,
 }
 
@@ -38,6 +42,7 @@ impl<'a> PolicyCheck<'a> {
             configs,
             policies: state.policies(configs.image),
             totals: None,
+            changed: None,
             journal: PolicyJournal::default(),
         }
     }
@@ -59,7 +64,7 @@ impl<'a> PolicyCheck<'a> {
             declared.replicas = Some(first.broker_ids.len() as i64);
         }
 
-        let after = declared_topic(&self.configs, &policies.config_names(), &declared);
+        let after = declared_topic(&self.configs, &policies.rule_config_names(), &declared);
         self.change(&policies, None, &after)
     }
 
@@ -71,7 +76,7 @@ impl<'a> PolicyCheck<'a> {
         replica_count: usize,
     ) -> Result<(), ApiError> {
         let Some(policies) = self.policies_for(&topic.name)? else { return Ok(()) };
-        let before = existing_topic(&self.configs, &policies.config_names(), topic);
+        let before = existing_topic(&self.configs, &policies.rule_config_names(), topic);
 
         let mut after = before.clone();
         after.partitions.value += added_count as i64;
@@ -99,10 +104,22 @@ impl<'a> PolicyCheck<'a> {
             None => current.get(key),
         };
 
-        let keys = policies.config_names();
+        let keys = policies.rule_config_names();
         let before = existing_topic(&self.configs, &keys, topic);
         let after = Topic { configs: effective_configs(&self.configs, &keys, new_value), ..before.clone() };
-        self.change(&policies, Some(&before), &after)
+
+        let violations = policies.check_rules(Some(&before), &after, &Totals::default());
+        self.losses(&ConfigResource::topic(&*topic.name), records, violations)
+    }
+
+    /// Checks the records that change the configs of one broker or of all, which topics inherit. Only `allowDeletion` can
+    /// refuse them.
+    pub(crate) fn default_change(
+        &mut self,
+        resource: &ConfigResource,
+        records: &[VersionedRecord],
+    ) -> Result<(), ApiError> {
+        self.losses(resource, records, Vec::new())
     }
 
     /// Checks the target of one partition's reassignment. A violation of another partition is no excuse for this one.
@@ -133,6 +150,33 @@ impl<'a> PolicyCheck<'a> {
         self.state.append_journal(self.journal);
     }
 
+    /// The verdict on a change of configs that has these `violations` of other rules than `allowDeletion`.
+    fn losses(
+        &mut self,
+        resource: &ConfigResource,
+        records: &[VersionedRecord],
+        mut violations: Vec<Violation>,
+    ) -> Result<(), ApiError> {
+        if self.policies.as_ref().is_ok_and(|policies| !policies.restricts_deletion()) {
+            return verdict(&mut self.journal, violations);
+        }
+
+        let before =
+            NodeConfigs { image: self.changed.as_ref().unwrap_or(self.configs.image), ..self.configs };
+        let mut after = MetadataImage::clone(before.image);
+        records.iter().for_each(|(record, _)| after.apply(record));
+
+        let change = ConfigChange { resource, before, after: &after };
+        match &self.policies {
+            Ok(policies) => violations.extend(change.violations(policies)),
+            Err(_) => change.affected_topics().try_for_each(|topic| self.policies_for(topic).map(drop))?,
+        }
+        verdict(&mut self.journal, violations)?;
+
+        self.changed = Some(after);
+        Ok(())
+    }
+
     /// `None` if no policy covers the topic.
     fn policies_for(&self, topic: &str) -> Result<Option<Arc<Policies>>, ApiError> {
         match &self.policies {
@@ -151,7 +195,7 @@ impl<'a> PolicyCheck<'a> {
 
     fn change(&mut self, policies: &Policies, before: Option<&Topic>, after: &Topic) -> Result<(), ApiError> {
         let totals = self.totals.get_or_insert_with(|| self.state.totals(self.configs.image));
-        verdict(&mut self.journal, policies.check(before, after, totals))?;
+        verdict(&mut self.journal, policies.check_rules(before, after, totals))?;
 
         policies.count(totals, &after.name, Usage::growth(before, after));
         Ok(())

@@ -82,6 +82,6 @@ pub(super) fn effective_configs<'a>(
 }
 
 /// The number of replicas once a reassignment is complete.
-pub(super) fn target_replica_count(partition: &PartitionRegistration) -> i64 {
+pub(crate) fn target_replica_count(partition: &PartitionRegistration) -> i64 {
     partition.replicas.iter().filter(|id| !partition.removing_replicas.contains(id)).count() as i64
 }

@@ -1,15 +1,15 @@
 //! Checks a topic, or a change of one, against the policies.
 //!
 //! Each rule that a topic does not meet gives a [`Finding`] with its extent. A change is at fault for the findings of the
-//! resulting topic that the earlier topic did not have, or had to a smaller extent. A change of configs that deletes
-//! records, whatever the retention, counts as a deletion.
+//! resulting topic that the earlier topic did not have, or had to a smaller extent. A change of configs after which
+//! the topic keeps less counts as a deletion, unless the same policy has a bound that says how little it may keep.
 
 use std::collections::BTreeSet;
 
-use model::retention::losses;
+use model::retention::{Loss, losses};
 
 use super::topic::RETENTION_KEYS;
-use super::{Bounds, CompiledPolicy, ConfigRule, Policies, Rule, Topic, Totals, Usage, Violation};
+use super::{Bounds, CompiledPolicy, ConfigRule, Policies, Policy, Rule, Topic, Totals, Usage, Violation};
 
 /// Unlimited retention, which exceeds every maximum.
 const UNLIMITED: i128 = i128::MAX;
@@ -37,6 +37,15 @@ impl Policies {
     /// The violations that a change adds or enlarges. `before` is `None` for a new topic, and `totals` are those before the
     /// change.
     pub fn check(&self, before: Option<&Topic>, after: &Topic, totals: &Totals) -> Vec<Violation> {
+        let mut violations = self.check_rules(before, after, totals);
+        if let Some(before) = before {
+            violations.extend(self.check_losses(before, after));
+        }
+        violations
+    }
+
+    /// The part of [`Self::check`] that does not concern `allowDeletion`.
+    pub fn check_rules(&self, before: Option<&Topic>, after: &Topic, totals: &Totals) -> Vec<Violation> {
         let mut violations = Vec::new();
         for compiled in self.covering(&after.name) {
             let existing = before.map(|before| findings(compiled, before)).unwrap_or_default();
@@ -52,9 +61,25 @@ impl Policies {
                 Usage::growth(before, after),
             ));
         }
+        violations
+    }
 
-        if let Some(before) = before {
-            violations.extend(self.check_deleting_configs(before, after));
+    /// The part of [`Self::check`] that concerns `allowDeletion`. The defaults of the two topics may differ too.
+    pub fn check_losses(&self, before: &Topic, after: &Topic) -> Vec<Violation> {
+        let losses = losses(|key| before.value(key).to_owned(), |key| after.value(key).to_owned());
+
+        let mut violations = Vec::new();
+        for policy in self.protecting(&after.name) {
+            for loss in losses.iter().filter(|loss| !is_within_bounds(policy, **loss, after)) {
+                let key = loss.key();
+                let detail = format!(
+                    "allowDeletion is false, and with this change {}; keep {key} at {} on the topic, or allow the new value in \
+                     the policy's config",
+                    loss.effect(),
+                    shown(before.value(key).trim())
+                );
+                violations.push(Violation::new(policy, Some(&after.name), Rule::Deletion, detail));
+            }
         }
         violations
     }
@@ -62,33 +87,16 @@ impl Policies {
     /// The violations of deleting a topic, or records of it.
     pub fn check_deletion(&self, topic: &str) -> Vec<Violation> {
         let detail = "allowDeletion is false; change the policy to delete the topic or its records";
-        self.deletion_violations(topic, detail)
+        let violation = |policy| Violation::new(policy, Some(topic), Rule::Deletion, detail.to_owned());
+        self.protecting(topic).map(violation).collect()
     }
 
-    /// A shorter retention is left to the policy's rules for configs, which can bound it.
-    fn check_deleting_configs(&self, before: &Topic, after: &Topic) -> Vec<Violation> {
-        let value =
-            |topic: &Topic, key: &str| topic.configs.get(key).map(|it| it.value.clone()).unwrap_or_default();
-        let losses = losses(|key| value(before, key), |key| value(after, key));
-
-        let mut violations = Vec::new();
-        for loss in losses.into_iter().filter(|loss| loss.is_deletion()) {
-            let key = loss.key();
-            let detail = format!(
-                "allowDeletion is false, and with this change {}; keep {key} at {}, or change the policy",
-                loss.effect(),
-                value(before, key).trim()
-            );
-            violations.extend(self.deletion_violations(&after.name, &detail));
-        }
-        violations
-    }
-
-    fn deletion_violations(&self, topic: &str, detail: &str) -> Vec<Violation> {
-        self.covering(topic)
-            .filter(|compiled| compiled.policy.allow_deletion == Some(false) && !compiled.excepts(topic))
-            .map(|compiled| Violation::new(&compiled.policy, Some(topic), Rule::Deletion, detail.to_owned()))
-            .collect()
+    /// The policies that forbid deletions in a topic.
+    fn protecting(&self, topic: &str) -> impl Iterator<Item = &Policy> {
+        let protects = |compiled: &&CompiledPolicy| {
+            compiled.policy.allow_deletion == Some(false) && !compiled.excepts(topic)
+        };
+        self.covering(topic).filter(protects).map(|compiled| &compiled.policy)
     }
 
     /// All violations of a topic as it is, apart from the totals.
@@ -131,6 +139,20 @@ impl Finding {
     fn into_violation(self, compiled: &CompiledPolicy, topic: &Topic) -> Violation {
         Violation::new(&compiled.policy, Some(&topic.name), self.rule, self.detail)
     }
+}
+
+/// Whether a policy explicitly allows the values with which the topic has this loss.
+fn is_within_bounds(policy: &Policy, loss: Loss, after: &Topic) -> bool {
+    let is_allowed =
+        |key| policy.lower_bound(key).is_some_and(|rule| config_findings(rule, after).is_empty());
+    if loss != Loss::RetentionStarts {
+        return is_allowed(loss.key());
+    }
+
+    // The limits could be lowered at will while they had no effect.
+    let limits = [Loss::RetentionTime.key(), Loss::RetentionSize.key()];
+    let is_harmless = |key| number(key, after.value(key)) == Some(UNLIMITED) || is_allowed(key);
+    is_allowed(loss.key()) && limits.into_iter().all(is_harmless)
 }
 
 fn findings(compiled: &CompiledPolicy, topic: &Topic) -> Vec<Finding> {

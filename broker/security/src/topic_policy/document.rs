@@ -37,7 +37,7 @@ pub struct Policy {
     /// Limits for all covered topics together.
     #[serde(default, skip_serializing_if = "is_default")]
     pub totals: TotalLimits,
-    /// `false` forbids DeleteTopics and DeleteRecords.
+    /// `false` forbids DeleteTopics, DeleteRecords, and config changes that delete records, unless `config` bounds them.
     #[serde(default, skip_serializing_if = "is_default")]
     pub allow_deletion: Option<bool>,
 }
@@ -107,6 +107,13 @@ pub(super) struct Document {
 #[serde(expecting = "an object with the fields version and policies")]
 struct Header {
     version: u32,
+}
+
+impl Policy {
+    /// The rule that says how little a topic may keep by this key, if there is one. A maximum alone does not.
+    pub fn lower_bound(&self, key: &str) -> Option<&ConfigRule> {
+        self.config.iter().find(|rule| rule.name == key && (rule.min.is_some() || !rule.one_of.is_empty()))
+    }
 }
 
 impl Action {

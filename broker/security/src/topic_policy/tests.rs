@@ -163,3 +163,60 @@ fn an_invalid_policy_is_refused_with_its_field() {
     let twins = vec![Policy { name: "p".to_owned(), ..Policy::default() }; 2];
     assert_eq!(Policies::new(twins, Vec::new()).unwrap_err().index, Some(1));
 }
+
+/// Whether a policy against deletions with these config rules allows a change. The pairs are those of `key=value`.
+fn protection_allows(rules: &serde_json::Value, before: &str, after: &str) -> bool {
+    let with_defaults = |pairs: &str| {
+        let all = format!(
+            "cleanup.policy=delete retention.ms=100 retention.bytes=-1 delete.retention.ms=100 min.compaction.lag.ms=100 {pairs}"
+        );
+        topic(&Vec::from_iter(all.split(' ').filter_map(|pair| pair.split_once('='))))
+    };
+    let policies = parse(json!({"allowDeletion": false, "config": rules})).unwrap();
+    broken_rules(&policies, Some(&with_defaults(before)), &with_defaults(after)).is_empty()
+}
+
+#[test]
+fn a_protected_topic_keeps_less_only_within_the_bounds_of_its_policy() {
+    let none = json!([]);
+    let maximum = json!([{"name": "retention.ms", "max": 200}]);
+    let minimum = json!([{"name": "retention.ms", "min": 50}]);
+    let cleanup = json!({"name": "cleanup.policy", "oneOf": ["compact", "delete"]});
+    let both = json!([cleanup, minimum[0]]);
+    let cleanup = json!([cleanup]);
+    let compact = "cleanup.policy=compact";
+
+    for (rules, before, after, is_allowed) in [
+        (&none, "", "retention.ms=99", false),
+        (&none, "", "retention.bytes=1000000", false),
+        (&none, "", compact, false),
+        (&none, compact, "", false),
+        (&none, compact, "cleanup.policy=compact delete.retention.ms=1", false),
+        (&none, compact, "cleanup.policy=compact min.compaction.lag.ms=1", false),
+        (&none, "", "retention.ms=-1", true),
+        (&none, "", "cleanup.policy=", true),
+        (&none, compact, "retention.ms=-1", true),
+        (&none, compact, "cleanup.policy=compact retention.ms=1", true),
+        (&maximum, "", "retention.ms=1", false),
+        (&minimum, "", "retention.ms=50", true),
+        (&minimum, "", "retention.ms=49", false),
+        (&minimum, "", "retention.bytes=1000000", false),
+        (&minimum, compact, "", false),
+        (&cleanup, "", compact, true),
+        (&cleanup, "cleanup.policy=compact retention.ms=1", "retention.ms=1", false),
+        (&both, compact, "", true),
+        (&both, "cleanup.policy=compact retention.ms=1", "retention.ms=1", false),
+    ] {
+        assert_eq!(protection_allows(rules, before, after), is_allowed, "{rules}: {before} -> {after}");
+    }
+}
+
+#[test]
+fn the_bound_of_another_policy_allows_no_deletion() {
+    let bounded = json!({"name": "bounded", "config": [{"name": "retention.ms", "min": 1}]});
+    let document = json!({"version": 1, "policies": [bounded, {"name": "kept", "allowDeletion": false}]});
+    let policies = Policies::parse(&document.to_string()).unwrap();
+
+    let with_retention = |ms| topic(&[("cleanup.policy", "delete"), ("retention.ms", ms)]);
+    assert_eq!(broken_rules(&policies, Some(&with_retention("9")), &with_retention("5")), [Rule::Deletion]);
+}

@@ -57,6 +57,11 @@ impl Topic {
         }
     }
 
+    /// The effective value of a key; empty if it is not known.
+    pub(super) fn value(&self, key: &str) -> &str {
+        self.configs.get(key).map_or("", |sourced| &sourced.value)
+    }
+
     /// The other key whose value the brokers use in place of this key's, and that value.
     pub(super) fn substitute(&self, key: &str) -> Option<(&String, &Sourced<String>)> {
         let substitute = self.configs.get_key_value(substitute_key(key)?)?;

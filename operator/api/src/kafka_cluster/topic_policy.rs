@@ -48,8 +48,9 @@ pub struct TopicPolicy {
     /// Limits for all topics of the policy together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub totals: Option<TopicTotals>,
-    /// If false, requests to delete topics or records, or to turn tiered storage off, are refused, and a deleted
-    /// `KafkaTopic` keeps its topic. Retention still deletes records. Defaults to true.
+    /// If false, requests to delete topics or records are refused, and a deleted `KafkaTopic` keeps its topic. So is every
+    /// change of configs or their defaults after which a topic keeps less, unless `config` has a `min` or `oneOf` that
+    /// allows the new value. The retention that a topic has still applies. Defaults to true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub allow_deletion: Option<bool>,
 }

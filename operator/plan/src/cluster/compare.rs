@@ -78,7 +78,8 @@ fn add_topic_policies(facts: &Facts, plan: &mut Plan) {
         Enforcement::Outdated(value) => ConfigChange { key: policies::CONFIG_KEY.to_owned(), value },
     };
     if !facts.cluster.spec.paused {
-        return plan.configs.push(change);
+        // First, so that the defaults of the same commit are checked against them.
+        return plan.configs.insert(0, change);
     }
 
     if plan.held.is_none() {

@@ -68,6 +68,8 @@ pub struct Facts {
     pub replication_factors: BTreeMap<String, usize>,
     /// Config keys that the brokers refused to change, with their error messages.
     pub refused_configs: BTreeMap<String, String>,
+    /// Whether there are [`super::defaults_to_check`] that the brokers could not check.
+    pub has_unchecked_defaults: bool,
     /// What this reconciliation has done about the secrets in the bucket.
     pub secret_restore: Option<api::SecretRestoreStatus>,
     /// The time in RFC 3339.
@@ -141,6 +143,7 @@ impl Facts {
             health: None,
             events: Vec::new(),
             refused_configs: BTreeMap::new(),
+            has_unchecked_defaults: false,
             secret_restore: None,
         };
         facts.retain_running_nodes();

@@ -32,6 +32,7 @@ mod secret_backups;
 mod security;
 mod served;
 mod service_accounts;
+mod terminating_pvcs;
 mod texts;
 mod topic_policies;
 mod upgrades;
@@ -123,6 +124,7 @@ impl World {
             events: Vec::new(),
             replication_factors: BTreeMap::new(),
             refused_configs: BTreeMap::new(),
+            has_unchecked_defaults: false,
             now: String::new(),
         };
         Self { facts, second: 0 }

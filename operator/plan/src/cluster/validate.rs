@@ -10,7 +10,7 @@ pub(super) mod templates;
 
 use api::{AnyResource, Violation};
 
-use super::live::{identity, windows};
+use super::live::{identity, topic_policies, windows};
 use super::names::{Names, object_ids};
 use super::{Concern, Facts, Identity, Problem};
 use crate::{Kind, ObjectId, Reason};
@@ -106,7 +106,17 @@ fn config(facts: &Facts, problems: &mut Vec<Problem>) -> Config {
             .push(Problem::transient(Reason::BrokerUnreachable, message).concerning(Concern::Configuration));
     }
 
-    match (refused.is_empty(), waiting.is_empty()) {
+    if facts.has_unchecked_defaults {
+        let keys = Vec::from_iter(topic_policies::defaults_to_check(facts).into_keys()).join(", ");
+        let message = format!(
+            "the change of {keys} in spec.config may delete records, and waits until running brokers have checked it \
+             against spec.topicPolicies"
+        );
+        problems
+            .push(Problem::transient(Reason::PoliciesPending, message).concerning(Concern::Configuration));
+    }
+
+    match (refused.is_empty(), waiting.is_empty() && !facts.has_unchecked_defaults) {
         (false, _) => Config::Refused,
         (true, false) => Config::Unchecked,
         (true, true) => Config::Accepted,

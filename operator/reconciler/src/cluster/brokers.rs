@@ -140,6 +140,39 @@ pub(super) async fn alter<E: Env>(client: &Client<E>, change: &ConfigChange) -> 
         .try_for_each(|(_, outcome)| outcome)
 }
 
+/// Has the controller check the defaults that could delete records of a protected topic, and adds its verdict to the facts.
+pub(super) async fn check_defaults<E: Env>(client: Option<&Client<E>>, facts: &mut Facts) {
+    let values = plan::cluster::defaults_to_check(facts);
+    if values.is_empty() {
+        return;
+    }
+    let Some(client) = client.filter(|_| plan::cluster::has_current_policies(facts)) else {
+        facts.has_unchecked_defaults = true;
+        return;
+    };
+
+    let set = |(key, value): (&String, &String)| AlterConfig {
+        name: key.clone(),
+        op: AlterConfigOp::Set,
+        value: Some(value.clone()),
+    };
+    let changes = [(ConfigResource::broker(None), values.iter().map(set).collect())].into();
+    let outcomes = client.incremental_alter_configs(&changes, /* validate_only */ true).await;
+
+    match outcomes.into_iter().try_for_each(|(_, outcome)| outcome) {
+        Ok(()) => {}
+        Err(ClientError::Broker(response)) => {
+            let message = response.message.unwrap_or_else(|| response.code.to_string());
+            facts.refused_configs.extend(values.into_keys().map(|key| (key, message.clone())));
+        }
+        Err(error) => {
+            let cluster = &facts.cluster.metadata.name;
+            tracing::info!(cluster, %error, "failed to check changed defaults against the topic policies; retrying");
+            facts.has_unchecked_defaults = true;
+        }
+    }
+}
+
 /// How existing topics violate `spec.topicPolicies`; `None` without valid policies, or if a request fails.
 pub(super) async fn policy_violations<E: Env>(client: &Client<E>, facts: &Facts) -> Option<Vec<String>> {
     let policies = policies::from_spec(&facts.cluster.spec).ok().filter(|policies| !policies.is_empty())?;

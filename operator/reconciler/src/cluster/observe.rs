@@ -154,6 +154,7 @@ pub(super) async fn observe<E: Env>(
 
     // A node that was scaled away rejoins the facts if it still has partitions, and its volumes are then checked too.
     let (mut facts, removable) = scale::retired(client.as_ref(), facts).await;
+    brokers::check_defaults(client.as_ref(), &mut facts).await;
     let unread_volume = super::lost_volumes::observe(context, &mut facts).await;
     let lost_volume = volumes::renewed(client.as_ref(), &mut facts).await.or(unread_volume);
     Ok(Some(Observed {

@@ -2,6 +2,9 @@
 //!
 //! A policy guards topics that no manifest declares too, so its reach is compared, and not only the declared topics.
 
+use std::collections::BTreeSet;
+
+use model::retention::Loss;
 use security::topic_policy::{Action, Policy};
 
 use super::{Fleets, Lines, Pair};
@@ -10,11 +13,19 @@ use crate::fleet::Cluster;
 use crate::input::Kind;
 use crate::report::listed;
 
-/// Adds a line for each policy that stays, but no longer applies to some names. A removed one has its own rule.
+/// Adds a line for each policy that stays, but no longer applies to some names or values. A removed one has its own rule.
 pub(super) fn add_narrowed_policies(fleets: Fleets<'_>, clusters: Pair<&Cluster<'_>>, lines: &mut Lines<'_>) {
     for old in clusters.old.policies.iter().filter(|policy| policy.action == Action::Deny) {
         let Some(new) = clusters.new.policies.iter().find(|new| new.name == old.name) else { continue };
         let field = |name: &str| format!("spec.topicPolicies[{}].{name}", old.name);
+
+        for key in newly_bounded_keys(old, new) {
+            let message = format!(
+                "policy {} now allows changes of {key} that delete records, within the new rule",
+                old.name
+            );
+            lines.add(Reason::ProtectionRemoved, &field(&format!("config[{key}]")), message);
+        }
 
         let lost = lost_prefixes(old, new);
         let has_other_exception = new.except_pattern.is_some() && new.except_pattern != old.except_pattern;
@@ -43,6 +54,15 @@ pub(super) fn add_narrowed_policies(fleets: Fleets<'_>, clusters: Pair<&Cluster<
             lines.add(Reason::ProtectionRemoved, &field("exceptPattern"), message);
         }
     }
+}
+
+/// The keys by which a protected topic could not be made to keep less, and now can.
+fn newly_bounded_keys(old: &Policy, new: &Policy) -> BTreeSet<&'static str> {
+    if old.allow_deletion != Some(false) || new.allow_deletion != Some(false) {
+        return BTreeSet::new();
+    }
+    let keys = Loss::ALL.map(Loss::key).into_iter();
+    keys.filter(|key| old.lower_bound(key).is_none() && new.lower_bound(key).is_some()).collect()
 }
 
 /// The old prefixes under which `new` does not cover every name. No prefix at all stands for the empty one.

@@ -6,6 +6,7 @@ mod effects;
 mod every_field;
 mod external;
 mod output;
+mod protection;
 mod removals;
 mod repository;
 mod strimzi;

@@ -11,6 +11,8 @@ use crate::harness::ottla::up::{Up, up};
 use crate::harness::process;
 
 const SMALL: &str = "topicPolicies: [{name: small, partitions: {max: 1}, allowDeletion: false}]";
+const BOUNDED: &str =
+    "topicPolicies: [{name: small, allowDeletion: false, config: [{name: retention.ms, min: 3600000}]}]";
 const VIOLATION: &str = "topic 'greetings' violates policy 'small'";
 const USER: &str = "---
 apiVersion: ottla.dev/v1alpha1
@@ -52,5 +54,21 @@ pub(super) fn follow_the_file(context: &Context) -> Result<()> {
     let running = Up::start(context, &file, &data)?;
     let log = fs::read_to_string(running.log())?;
     ensure!(log.contains(&format!("warning: {VIOLATION}")), "the violation is not reported: {log}");
-    running.stop(Signal::INT)
+    running.stop(Signal::INT)?;
+
+    // No broker starts with a default that would delete protected records, however often that is tried.
+    let with_default =
+        |hours: u32, policies: &str| format!("{policies}\n  config: {{log.retention.hours: {hours}}}");
+    write(&with_default(1, SMALL), 1)?;
+    is_refused("topic 'greetings' is protected by policy 'small'")?;
+    is_refused("topic 'greetings' is protected by policy 'small'")?;
+
+    // Within the policy's bound it is set dynamically, and the next start has it in the file.
+    write(&with_default(1, BOUNDED), 1)?;
+    for is_in_file in [false, true] {
+        Up::start(context, &file, &data)?.stop(Signal::INT)?;
+        let properties = fs::read_to_string(data.join("node-0/server.properties"))?;
+        ensure!(properties.contains("log.retention.ms=604800000") != is_in_file, "{properties}");
+    }
+    Ok(())
 }

@@ -4,14 +4,18 @@
 //! `status.topicPolicies` records. At other times it leaves the default alone. Like the grants, policies wait for no
 //! approval or window. Invalid ones leave the previous policies in force.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::{ClusterState, Condition, TopicPoliciesStatus};
+use render::NodeSpec;
 
 use super::{image, pods, restore};
 use crate::Reason;
+use crate::cluster::names::NODE_SPEC;
 use crate::cluster::{Concern, Facts, Problem};
+use crate::objects::object::{ObjectExt, StatefulSetExt};
 use crate::rules::policies::{self, CONFIG_KEY, ClusterPolicies, Policies};
+use crate::rules::retention_defaults::RetentionDefaults;
 
 const READY: &str = "TopicPoliciesReady";
 const COMPLIANT: &str = "TopicsCompliant";
@@ -60,6 +64,36 @@ pub(in crate::cluster) fn enforcement(facts: &Facts) -> Enforcement {
         Some(error) => blocked(refused(facts, error)),
         None => Enforcement::Outdated(desired),
     }
+}
+
+/// The defaults that the spec changes, if that could delete records of a protected topic. No pod template gets them before
+/// the controller has checked them, because it would not see the change of a file.
+pub fn defaults_to_check(facts: &Facts) -> BTreeMap<String, String> {
+    let config = facts.cluster.spec.config.iter().map(|(key, value)| (key.clone(), value.to_string()));
+    let desired = RetentionDefaults::from_config(&config.collect());
+
+    let mut values = BTreeMap::new();
+    for template in facts.own_stateful_sets().filter_map(StatefulSetExt::template) {
+        let Some(spec) = template.annotation(NODE_SPEC).and_then(|json| NodeSpec::from_json(json).ok())
+        else {
+            continue;
+        };
+        let live = RetentionDefaults::from_config(&spec.config);
+        if desired.may_keep_less_than(&live) {
+            values.extend(desired.differing_from(&live));
+        }
+    }
+
+    if values.is_empty() || for_resources(facts).rules.restricts_deletion() {
+        values
+    } else {
+        BTreeMap::new()
+    }
+}
+
+/// Whether the brokers would check a change against the spec's policies, and not against earlier ones.
+pub fn has_current_policies(facts: &Facts) -> bool {
+    facts.configs.is_some() && matches!(enforcement(facts), Enforcement::Settled)
 }
 
 /// For `status.topicPolicies`.

@@ -89,3 +89,33 @@ fn invalid_policies_keep_the_previous_ones_and_hold_up_no_restart() {
     world.facts.operator_image = "ottla:2".to_owned();
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-0: image ottla:2"]);
 }
+
+#[test]
+fn a_default_that_could_delete_protected_records_reaches_no_pod_unchecked() {
+    const RETENTION: &str = "log.retention.ms";
+    let mut cluster = demo();
+    cluster.spec.config.insert(RETENTION.to_owned(), api::ConfigValue::Text("-1".to_owned()));
+    let mut world = World::new(cluster);
+    world.reconcile();
+    world.start_pod("demo");
+    for key in [CONFIG_KEY, RETENTION, "log.retention.hours"] {
+        configs(&mut world).known_keys.insert(key.to_owned(), Some(ConfigType::String));
+    }
+    declare(&mut world, LEDGER);
+    let set = world.get(Kind::StatefulSet, "demo-nodes");
+
+    // Neither change is dynamic, so only a restart would apply it.
+    world.set_config(RETENTION, None);
+    assert_eq!(defaults_to_check(&world.facts), [(RETENTION.to_owned(), "604800000".to_owned())].into());
+    world.set_config("log.retention.hours", Some("1"));
+    assert_eq!(defaults_to_check(&world.facts), [(RETENTION.to_owned(), "3600000".to_owned())].into());
+
+    world.facts.has_unchecked_defaults = true;
+    assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
+    assert_eq!(world.health(), "False PoliciesPending Reconciling");
+    assert_eq!(world.get(Kind::StatefulSet, "demo-nodes"), set);
+
+    world.facts.cluster.spec.topic_policies =
+        api::from_yaml("[{name: small, partitions: {max: 9}}]").unwrap();
+    assert_eq!(defaults_to_check(&world.facts), BTreeMap::new());
+}
