@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use tokio::sync::{Notify, oneshot};
 
 use crate::api_server::{ApiResult, CONFLICT, GONE, NAMESPACE, NOT_FOUND};
-use crate::call::{Call, LEASE, STATEFUL_SET, Verb};
+use crate::call::{Call, KINDS, LEASE, STATEFUL_SET, Verb};
 use crate::desired::RACK_LABEL;
 use crate::harness::Harness;
 use crate::invariants;
@@ -129,11 +129,12 @@ impl Connection {
     async fn respond(self: Arc<Self>, request: Request<kube::client::Body>) -> kube::Result<Response> {
         let (head, body) = request.into_parts();
         let Some(call) = Call::from_http(&head, &body.collect_bytes().await?) else {
-            // The operator may read its namespace and nodes, and is not allowed to create events.
+            // The operator may read its namespace, the nodes and the discovery, and is not allowed to create events.
             return Ok(unary_response(match head.uri.path().rsplit_once('/') {
                 Some(("/api/v1/namespaces", NAMESPACE)) => Ok(Arc::new(self.namespace())),
                 Some(("/api/v1/nodes", node)) => Ok(Arc::new(self.node(ordinal(node)))),
                 Some(("/api/v1", "nodes")) => Ok(Arc::new(self.nodes())),
+                Some(("/apis/ottla.dev", "v1alpha1")) => Ok(Arc::new(discovery())),
                 _ => Err(403),
             }));
         };
@@ -246,6 +247,15 @@ impl Connection {
             Some((event, Some((connection, call, after))))
         })
     }
+}
+
+/// Ottla's kinds, as the API server lists them while no CRD is being deleted.
+fn discovery() -> Value {
+    let verbs = ["create", "delete", "get", "list", "patch", "update", "watch"];
+    let resources = KINDS.into_iter().filter(|kind| kind.is_custom()).map(|kind| {
+        json!({"name": kind.plural, "singularName": "", "namespaced": true, "kind": kind.name, "verbs": verbs})
+    });
+    json!({"groupVersion": api::API_VERSION, "resources": resources.collect::<Value>()})
 }
 
 fn error_status(code: u16) -> Value {
