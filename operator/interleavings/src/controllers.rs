@@ -54,7 +54,7 @@ fn stateful_set(harness: &Arc<Harness>, set: &Value) {
         let pvcs = pvcs.map(|(name, template)| {
             harness.get(PVC, &name).unwrap_or_else(|| harness.create(PVC, &name, template.clone()))
         });
-        let log_dirs = pvcs.map(|pvc| format!("/{}", uid(&pvc))).collect();
+        let log_dirs = pvcs.map(|pvc| format!("/{}", volume_of(&pvc))).collect();
         let template = &set["spec"]["template"];
         let mut pod = json!({
             "metadata": template["metadata"],
@@ -143,11 +143,21 @@ fn pdb(harness: &Arc<Harness>, pdb: &Value) {
     update_status(harness, PDB, pdb, status);
 }
 
+/// Removes the finalizer `kubernetes.io/pvc-protection` of a deleted PVC once its pod is gone.
 fn pvc(harness: &Arc<Harness>, pvc: &Value) {
-    let (_, pod) = name(pvc).split_once('-').expect("the name of a StatefulSet's PVC");
-    if is_terminating(pvc) && harness.get(POD, pod).is_none() {
+    if is_terminating(pvc) && harness.get(POD, pod_of(pvc)).is_none() {
         harness.write(Verb::Merge, PVC, name(pvc), json!({"metadata": {"finalizers": null}}));
     }
+}
+
+/// The name of the pod that mounts a PVC.
+pub fn pod_of(pvc: &Value) -> &str {
+    name(pvc).split_once('-').expect("the name of a StatefulSet's PVC").1
+}
+
+/// The volume of a PVC: the one that it names, or else a new one of its own.
+pub fn volume_of(pvc: &Value) -> &str {
+    pvc["spec"]["volumeName"].as_str().unwrap_or(uid(pvc))
 }
 
 fn pods_of(harness: &Harness, owner: &Value) -> Vec<Arc<Value>> {

@@ -14,6 +14,8 @@ pub enum Symptom {
     ProtectedRecordsLost,
     /// 1: retention has deleted restored records at once.
     RestoredRecordsNotHeld,
+    /// 1: two producers have written to one cluster with the same id, so a broker can drop the batches of one.
+    ProducerIdGivenTwice,
     /// 1: a pinned or young point is gone.
     KeptPointLost,
     /// 1: a pinned or young point lacks an object.
@@ -24,12 +26,20 @@ pub enum Symptom {
     RestoreLacksTopic,
     /// 2: `read_committed` returns a record that was not committed.
     AbortedRecordVisible,
-    /// 2: an exact restore has some of a transaction's records in one partition.
+    /// 2: a restore has some of a transaction's records in one partition.
     HalfTransaction,
-    /// 2: an exact restore has a transaction in some of its partitions.
+    /// 2: a restore has a transaction in some of its partitions.
     SplitTransaction,
+    /// 2: a failover has kept the offsets of a transaction, and lost its output.
+    OffsetsWithoutOutput,
+    /// 2: a topic has a key's value, but not the tombstone that followed it.
+    DeletedKeyReturns,
+    /// 3: a consumer that has kept running through a switch continues beyond a record that it has not read.
+    ConsumerSkips,
     /// 3: a group's offset is beyond a record that it could have read, and did not.
     GroupSkips,
+    /// 3: a group has lost its offset, so with a client's default it skips the records that it has not read.
+    GroupLosesOffset,
     /// 4: a user has a permission that nobody stated or announced.
     AccessWidened,
     /// 4: a password or a permission works again.
@@ -42,12 +52,16 @@ pub enum Symptom {
     ReadyTopicUnusable,
     /// 5: a cluster is `Ready`, but writes no recovery points, although no other cluster has taken its bucket.
     ReadyWithoutBackup,
+    /// 5: a PVC is `Terminating`, and its cluster's status does not say so.
+    TerminatingPvcUnreported,
     /// 5: a promotion was called safe, but does not finish.
     SafePromotionStalls,
     /// 6: erased records are still in the bucket.
     ErasedRecordsRemain,
     /// 7: a resource is not settled after the faults have ended, and following its status does not help.
     Unsettled,
+    /// 8: a resource that was `Ready` is not so again from Git alone, after a rename or the revert of an accident.
+    GitDoesNotSuffice,
     /// An assertion of a node, of the operator or of the history itself has failed.
     Panic,
 }
@@ -57,10 +71,24 @@ pub enum Symptom {
 pub enum Circumstance {
     /// The topic came from the restore of a single topic.
     TopicRestored,
+    /// The restored topic had been deleted while its cluster's backup worked.
+    Undeleted,
+    /// The topic's restore named no group.
+    RestoredWithoutGroups,
+    /// The restore did not ask for exactly one point.
+    InexactRestore,
+    /// The restore asked for exactly a point that Ottla had not called consistent.
+    InconsistentPoint,
+    /// A link was writing the topic when its point was written.
+    PointOfCopy,
     /// The topic came from the restore of a cluster.
     ClusterRestored,
     /// The topic was a link's copy, and was promoted or has failed over.
     Switched,
+    /// Two producers with the same id have written to the topic's cluster.
+    SharedProducerId,
+    /// Of two producers with the same id, one got it from the main cluster and one from the standby.
+    IdGivenByBothClusters,
     /// At its promotion, the copy started after records that the source still had.
     CopyStartsLater,
     /// The topic's retention or cleanup policy changed, and nobody had stated or announced that.
@@ -71,6 +99,8 @@ pub enum Circumstance {
     Rebuilt,
     /// The main cluster's resource was created again on its volumes.
     ClusterRecreated,
+    /// The user's resource was removed while the cluster had none, and the cluster has returned on its volumes.
+    RemovedWithoutCluster,
     /// A drill has taken the bucket over, and the main cluster has taken it back.
     TakenBack,
     /// The bucket has got another owner, by a rebuild, a recreation or a takeover.

@@ -3,7 +3,7 @@
 //! Three kinds of facts come in:
 //!
 //! - **Clients** report the records that they sent, the acknowledgements that they got, and what their group consumed.
-//! - **Statements** say that records may go: a retention in Git, an admin request, a `data-loss` line of a plan.
+//! - **Statements** say that records may go: a retention in Git, an admin request, a field that accepts a loss.
 //! - **Views** are what a reader found in a cluster between two steps.
 //!
 //! From these, the ledger keeps for each topic the records that it *owes* to readers. A view that lacks an owed record,
@@ -17,15 +17,20 @@
 
 mod access;
 mod erasure;
+mod groups;
 mod handover;
 mod log;
 mod points;
+mod protection;
 mod records;
 mod restores;
 mod statements;
+mod switched_clients;
 #[cfg(test)]
 mod tests;
+mod tombstones;
 mod topics;
+mod transactions;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,8 +39,9 @@ use std::ops::Range;
 pub use access::{AccessView, DeclaredUser, Login};
 pub use handover::FailoverPromise;
 pub use points::{Choice, ListedPoint, PointView};
-pub use records::{GROUP, Outcome, RecordId, TransactionId};
-pub use statements::{Key, Setting, TopicManifest, Waiver};
+pub use records::{GROUP, Outcome, Record, RecordId, RecordKey, TransactionId};
+pub use statements::{Key, Reset, Setting, TopicManifest, Waiver};
+pub use switched_clients::{Input, Producer, Resumption};
 pub use view::{ClusterView, PartitionView, Place, TopicView};
 
 use super::finding::{Circumstance, Finding, Symptom};
@@ -48,6 +54,7 @@ use points::Backup;
 use records::Records;
 use restores::Request;
 use statements::Statements;
+use switched_clients::SwitchedClients;
 
 /// A time on the true wall clock, or a duration, in milliseconds.
 pub type Millis = i64;
@@ -76,6 +83,9 @@ pub struct Ledger {
     homes: BTreeMap<String, Site>,
     /// The target of the link that is copying.
     link_target: Option<Site>,
+    /// When a commit last promoted the link, or failed it over.
+    switch_requested_at: Millis,
+    clients: SwitchedClients,
     backup: Backup,
     /// The last restore that was requested for each topic name.
     topic_restores: BTreeMap<TopicAt, Request>,
@@ -115,19 +125,33 @@ impl Ledger {
 
     /// Reports a contradiction once it has lasted for [`STATUS_LAG_MAX`]. `None` ends the doubt.
     pub fn doubt(&mut self, now: Millis, symptom: Symptom, subject: &str, contradiction: Option<String>) {
+        if let Some(message) = self.lasting_doubt(now, symptom, subject, contradiction) {
+            self.report(symptom, message);
+        }
+    }
+
+    /// Renews or ends a doubt. Returns the message of its finding once it has lasted.
+    fn lasting_doubt(
+        &mut self,
+        now: Millis,
+        symptom: Symptom,
+        subject: &str,
+        contradiction: Option<String>,
+    ) -> Option<String> {
         let key = (symptom, subject.to_owned());
         let Some(message) = contradiction else {
             self.doubts.remove(&key);
-            return;
+            return None;
         };
 
         let period = self.doubts.entry(key.clone()).or_insert(now..now);
         period.end = now;
-        let since = period.start;
-        if now - since >= STATUS_LAG_MAX {
-            self.doubts.remove(&key);
-            self.report(symptom, format!("for {} s, {message}", (now - since) / SECOND));
+        let age = now - period.start;
+        if age < STATUS_LAG_MAX {
+            return None;
         }
+        self.doubts.remove(&key);
+        Some(format!("for {} s, {message}", age / SECOND))
     }
 
     /// Whether a later view could turn a doubt, an unfinished erasure or an unstated config into a finding.
@@ -159,6 +183,12 @@ impl Ledger {
         self.live.contains_key(topic)
     }
 
+    /// Whether the main cluster has had topics of this name with different ids.
+    pub fn has_had_several_topics_named(&self, name: &str) -> bool {
+        let topic = TopicAt::new(Site::Main, name);
+        BTreeSet::from_iter(self.logs.iter().filter(|log| log.topic == topic).map(|log| &log.id)).len() > 1
+    }
+
     fn count(&mut self, check: &'static str, count: usize) {
         if count > 0 {
             *self.checks.entry(check).or_default() += count as u64;
@@ -166,8 +196,13 @@ impl Ledger {
     }
 
     fn report_for(&mut self, log: LogId, symptom: Symptom, message: String) {
+        self.report_with(log, symptom, BTreeSet::new(), message);
+    }
+
+    /// Reports a finding with circumstances that apply to no later finding of its log.
+    fn report_with(&mut self, log: LogId, symptom: Symptom, own: BTreeSet<Circumstance>, message: String) {
         let log = &self.logs[log];
-        let circumstances = &self.circumstances | &log.circumstances;
+        let circumstances = &(&self.circumstances | &log.circumstances) | &own;
         self.findings.push(Finding { symptom, circumstances, message: format!("{}: {message}", log.topic) });
     }
 }

@@ -13,6 +13,8 @@ use crate::object::{fields, is_terminating, list, name, text};
 
 pub const DEFAULT_RETENTION: &str = "log.retention.ms";
 pub const EXCLUDED_TOPICS: &str = "ottla.remote.backup.exclude.topics";
+/// The topic config that consents to losing the records that are only in the bucket.
+pub const DELETE_ON_DISABLE: &str = "remote.log.delete.on.disable";
 /// The annotation whose new value asks for a new password.
 pub const NEW_PASSWORD: &str = "ottla.dev/renew-credentials";
 pub const BUCKET_URL: &str = "s3://records/main";
@@ -105,19 +107,40 @@ pub fn secret_backup() -> Value {
     json!({"spec": {"remoteStorage": {"secretBackupKey": {"secretName": BACKUP_KEY_SECRET}}}})
 }
 
+/// A patch that restarts a cluster's pods, unless the last one had the same number.
+pub fn restart(number: u64) -> Value {
+    json!({"spec": {"config": {"queued.max.requests": 1000 + number}}})
+}
+
+/// A topic of the standby needs another name for its resource, because both clusters are in one namespace.
 pub fn topic(topic: &TopicAt, spec: &Value) -> Value {
-    let spec = patched(json!({"cluster": topic.site.name(), "topicName": topic.name}), spec);
-    manifest(TOPIC, &format!("{}-{}", topic.name, topic.site), spec)
+    let spec = patched(json!({"cluster": topic.site.name()}), spec);
+    let manifest = manifest(TOPIC, &topic.name, spec);
+    if topic.site == Site::Main {
+        manifest
+    } else {
+        renamed(&manifest, &format!("{}-{}", topic.name, topic.site))
+    }
 }
 
 pub fn user(name: &str, spec: &Value) -> Value {
-    let mut principal = json!({"cluster": Site::Main.name(), "userName": name});
+    let mut principal = json!({"cluster": Site::Main.name()});
     if name == super::site::USER_GROUP {
         principal["principalType"] = json!("Group");
     } else {
         principal["authentication"] = json!({"type": "scram-sha-512"});
     }
     manifest(USER, name, patched(principal, spec))
+}
+
+/// The manifest of the same topic or user, in a resource of another name.
+pub fn renamed(manifest: &Value, new_name: &str) -> Value {
+    let spec = if manifest["kind"] == TOPIC.name {
+        json!({"topicName": topic_of(manifest).name})
+    } else {
+        json!({"userName": user_of(manifest)})
+    };
+    patched(manifest.clone(), &json!({"metadata": {"name": new_name}, "spec": spec}))
 }
 
 pub fn link(name: &str, source: Site, target: Site, configs: &Value) -> Value {
@@ -136,7 +159,7 @@ pub fn tiering() -> Value {
 }
 
 pub fn untiering() -> Value {
-    json!({Key::Tiering.name(): false, "remote.log.delete.on.disable": true})
+    json!({Key::Tiering.name(): false, DELETE_ON_DISABLE: true})
 }
 
 pub fn protection(prefix: &str) -> Value {
@@ -194,11 +217,17 @@ pub fn site_of(reference: &Value) -> Site {
 }
 
 pub fn topic_of(manifest: &Value) -> TopicAt {
-    TopicAt::new(site_of(&manifest["spec"]), text(&manifest["spec"]["topicName"]))
+    let spec = &manifest["spec"];
+    TopicAt::new(site_of(spec), spec["topicName"].as_str().unwrap_or(name(manifest)))
 }
 
 pub fn user_of(manifest: &Value) -> &str {
-    text(&manifest["spec"]["userName"])
+    manifest["spec"]["userName"].as_str().unwrap_or(name(manifest))
+}
+
+/// Whether a `KafkaTopic` says that its topic is to be deleted with it.
+pub fn requests_deletion(manifest: &Value) -> bool {
+    manifest["spec"]["deletionPolicy"] == "Delete"
 }
 
 pub fn read_topic(manifest: &Value) -> TopicManifest {

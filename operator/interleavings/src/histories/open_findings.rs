@@ -28,7 +28,62 @@ pub struct Cause {
 }
 
 /// The first entry that matches is a finding's cause.
-pub const OPEN: &[Cause] = &[];
+pub const OPEN: &[Cause] = &[
+    Cause {
+        name: "user-deleted-without-cluster",
+        fault: "a user that is removed while its cluster has no resource keeps its access when the cluster returns",
+        symptoms: &[Symptom::NotRevoked],
+        circumstances: &[Circumstance::RemovedWithoutCluster],
+        mentions: "",
+        ends_history: false,
+        example: examples::user_deleted_without_cluster,
+    },
+    Cause {
+        name: "restored-topic-makes-group-skip",
+        fault: "a topic that returns under its own name lacks its groups' offsets, unless an option names them",
+        symptoms: &[Symptom::GroupLosesOffset],
+        circumstances: &[Circumstance::RestoredWithoutGroups],
+        mentions: "",
+        ends_history: false,
+        example: examples::restored_topic_makes_group_skip,
+    },
+    Cause {
+        name: "default-restore-splits-transaction",
+        fault: "a restore that is not exact ends each partition on its own",
+        symptoms: &[Symptom::SplitTransaction],
+        circumstances: &[Circumstance::InexactRestore],
+        mentions: "",
+        ends_history: false,
+        example: examples::default_restore_splits_transaction,
+    },
+    Cause {
+        name: "promotion-gives-producer-id-again",
+        fault: "the target of a switch gives out the producer ids that its source has given out too",
+        symptoms: &[Symptom::ProducerIdGivenTwice],
+        circumstances: &[Circumstance::IdGivenByBothClusters],
+        mentions: "",
+        ends_history: false,
+        example: examples::promotion_gives_producer_id_again,
+    },
+    Cause {
+        name: "promotion-makes-running-consumer-skip",
+        fault: "the leader epochs of a copy do not continue those of its source",
+        symptoms: &[Symptom::ConsumerSkips],
+        circumstances: &[Circumstance::Switched],
+        mentions: "",
+        ends_history: false,
+        example: examples::promotion_makes_running_consumer_skip,
+    },
+    Cause {
+        name: "failover-splits-transaction",
+        fault: "a link copies a transaction's offsets before its output",
+        symptoms: &[Symptom::OffsetsWithoutOutput],
+        circumstances: &[Circumstance::Switched],
+        mentions: "",
+        ends_history: false,
+        example: examples::failover_splits_transaction,
+    },
+];
 
 /// The name and the example of a cause that is fixed.
 pub type Fixed = (&'static str, fn() -> History);
@@ -58,6 +113,10 @@ pub const FIXED: &[Fixed] = &[
     ("plan-calls-late-adoption-safe", examples::plan_calls_late_adoption_safe),
     ("failover-of-emptied-copy-keeps-offsets", examples::failover_of_emptied_copy_keeps_offsets),
     ("read-only-topic-cannot-give-up-records", examples::read_only_topic_cannot_give_up_records),
+    ("topic-change-reverted", examples::topic_change_reverted),
+    ("all-pruned-and-reverted", examples::all_pruned_and_reverted),
+    ("deleted-topic-loses-last-records", examples::deleted_topic_loses_last_records),
+    ("claims-deleted-then-restart", examples::claims_deleted_then_restart),
 ];
 
 /// The open cause of a finding, if it has one.

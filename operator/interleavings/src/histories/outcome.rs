@@ -43,6 +43,10 @@ impl Outcome {
         self.transcript.push(line);
     }
 
+    pub fn add_count(&mut self, what: &'static str, count: usize) {
+        *self.counts.entry(what).or_default() += count as u64;
+    }
+
     pub fn add_finding(&mut self, finding: Finding) {
         let cause = cause_of(&finding).map_or("not listed", |cause| cause.name);
         self.say(format!("# FINDING ({cause}) {finding}"));

@@ -110,6 +110,10 @@ pub async fn start_offset(
     listed_offset(client, partition, OffsetSpec::Earliest).await
 }
 
+pub async fn end_offset(client: &Client<SimEnv>, partition: &TopicPartition) -> Result<Offset, ClientError> {
+    listed_offset(client, partition, OffsetSpec::Latest).await
+}
+
 async fn listed_offset(
     client: &Client<SimEnv>,
     partition: &TopicPartition,
@@ -146,15 +150,12 @@ async fn read_partition(
 
         for record in fetched.records() {
             let record = record?;
-            let id = record.value.as_deref().and_then(RecordId::from_value);
-            let id =
-                id.unwrap_or_else(|| panic!("{partition} has a record that no producer sent: {record:?}"));
-            records.insert(Place { partition: index, offset: record.offset.0, record: id });
+            records.insert(Place { partition: index, offset: record.offset.0, record: record_id(&record) });
         }
         if fetched.next_offset >= fetched.last_stable_offset {
             // As in Kafka, a new leader's high watermark can be behind that of its predecessor. Only ListOffsets
             // waits until it has caught up.
-            let listed_end = listed_offset(client, partition, OffsetSpec::Latest).await?;
+            let listed_end = end_offset(client, partition).await?;
             let (stable_end, end) = (fetched.last_stable_offset.0, fetched.high_watermark.max(listed_end).0);
             return Ok(PartitionView { start: start.0, stable_end, end, committed: None });
         }
@@ -166,6 +167,13 @@ async fn read_partition(
         next = fetched.next_offset;
     }
     Err(ClientError::NotAvailable(format!("fetches of {partition} return nothing at offset {next}")))
+}
+
+/// A record's id is its value, or the header of a tombstone.
+pub fn record_id(record: &records::Record) -> RecordId {
+    let text = record.value.as_ref().or_else(|| record.headers.first()?.value.as_ref());
+    let id = text.and_then(|text| RecordId::from_value(text));
+    id.unwrap_or_else(|| panic!("no producer has sent {record:?}"))
 }
 
 async fn read_configs(client: &Client<SimEnv>, name: &str, topic: &mut TopicView) -> Result<(), ClientError> {

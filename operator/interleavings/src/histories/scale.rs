@@ -25,6 +25,8 @@ pub const UNLIMITED: Millis = -1;
 pub const RETENTIONS: [Millis; 3] = [SHORT_RETENTION, LONG_RETENTION, UNLIMITED];
 /// How long a tiered topic's records stay on the disks.
 pub const LOCAL_RETENTION: Millis = 15 * SECOND;
+/// How long compaction keeps a tombstone: one day by default.
+pub const TOMBSTONE_RETENTION: Millis = 120 * SECOND;
 /// The ages of the records that a migration loads into a new topic, in their order.
 pub const BACKFILL_AGES: [Millis; 4] = [1800 * SECOND, 900 * SECOND, 400 * SECOND, 0];
 
@@ -36,6 +38,7 @@ pub fn broker_config(default_retention: Millis) -> Value {
         "log.roll.ms": 10 * SECOND,
         "log.retention.check.interval.ms": 3 * SECOND,
         "log.cleaner.backoff.ms": 5 * SECOND,
+        "log.cleaner.delete.retention.ms": TOMBSTONE_RETENTION,
         "log.cleaner.min.cleanable.ratio": "0.1",
         // The default of 50 partitions each would take most of a run's time.
         "offsets.topic.num.partitions": 1,

@@ -1,12 +1,14 @@
 //! The team that administers Ottla: it takes a history's steps, and tells the ledger what it has stated and what Ottla has
 //! announced. After each step it audits the clusters.
 //!
-//! The team follows the manual, and acts only on what a person could see. Each action returns `None` if it does not apply
+//! The team has a [`Habit`], and acts only on what a person could see. Each action returns `None` if it does not apply
 //! in the present state, and has then changed nothing.
 
+mod accidents;
 mod audit;
 mod backups;
 mod commits;
+mod consent;
 mod disasters;
 mod drills;
 mod links;
@@ -16,6 +18,7 @@ mod settling;
 mod surroundings;
 #[cfg(test)]
 mod tests;
+mod volumes;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,7 +34,7 @@ use super::ledger::{Ledger, Millis, SECOND};
 use super::manifests::Resource;
 use super::repository::{Repository, id_of};
 use super::site::Site;
-use super::step::{Action, History, Setup};
+use super::step::{Action, Habit, History, Setup};
 use super::{Outcome, open_findings, reader};
 use crate::call::CLUSTER;
 use crate::harness::Harness;
@@ -147,6 +150,9 @@ impl Team {
             Action::Rename(resource) => self.rename(resource).await,
             Action::Prune(resource) => self.edit(self.git.without(resource)).await,
             Action::Revert => self.edit(self.revertible.clone()?).await,
+            Action::Undo { accident, after, meanwhile } => {
+                self.undo(accident, *after, meanwhile.as_ref()).await
+            }
             Action::Replace(resource) => self.replace(resource).await,
             Action::LoseStatus(resource) => self.lose_status(resource),
 
@@ -163,6 +169,7 @@ impl Team {
             Action::RestoreInGit { topic, point, restores_group } => {
                 self.restore_in_git(topic, *point, *restores_group).await
             }
+            Action::Undelete(topic) => self.undelete(topic).await,
             Action::RollBack { topic, point } => self.roll_back(topic, *point).await,
             Action::ReleaseRetention => self.release_retention().await,
             Action::Erase(topic) => self.erase(topic).await,
@@ -177,6 +184,7 @@ impl Team {
             Action::FollowStatus => self.follow_status().await,
 
             Action::LoseVolume => self.lose_volume().await,
+            Action::DeletePvcs { restarts } => self.delete_pvcs(*restarts).await,
             Action::Outage(site) => self.begin_outage(*site),
             Action::LoseCluster(site) => self.lose_cluster(*site).await,
             Action::LoseNamespace => self.lose_namespace().await,
@@ -207,6 +215,10 @@ impl Team {
 
     fn ledger(&self) -> MutexGuard<'_, Ledger> {
         self.ledger.lock()
+    }
+
+    fn passes_options(&self) -> bool {
+        self.setup.habit == Habit::Manual
     }
 
     fn now(&self) -> Millis {
@@ -240,7 +252,7 @@ impl Team {
     }
 
     fn count(&self, what: &'static str) {
-        *self.outcome.lock().counts.entry(what).or_default() += 1;
+        self.outcome.lock().add_count(what, 1);
     }
 
     /// A client of a cluster, unless the team knows that it is down.

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Ledger, Millis};
-use crate::histories::finding::Symptom;
+use crate::histories::finding::{Circumstance, Finding, Symptom};
 use crate::histories::site::USER_GROUP;
 
 /// The result of every known password, and what Kubernetes has for the users.
@@ -47,12 +47,48 @@ pub(super) struct Access {
     accepted: BTreeSet<String>,
     /// The passwords that have been refused after that.
     refused: BTreeSet<String>,
+    /// The passwords whose users have had no resource at the last audit, each with its user.
+    removed: BTreeMap<String, String>,
+    /// The users that were removed while the cluster had no resource.
+    removed_without_cluster: BTreeSet<String>,
 }
 
 impl Ledger {
     /// A commit or an administrator states, or a plan announces, that a user may read a topic.
     pub fn permit(&mut self, user: &str, topic: &str) {
         self.access.permitted.insert((user.to_owned(), topic.to_owned()));
+    }
+
+    /// A user's resource is removed while its cluster has none. That excuses nothing, and only names a cause.
+    pub fn note_removal_without_cluster(&mut self, user: &str) {
+        self.access.removed_without_cluster.insert(user.to_owned());
+    }
+
+    /// A user's resource is gone, so the operator has finished with it. From now on none of its passwords may work.
+    pub fn remove_password(&mut self, user: &str, password: &str) {
+        self.access.removed.insert(password.to_owned(), user.to_owned());
+    }
+
+    /// A commit declares a user again. Whether a former password may work is then up to the audits.
+    pub fn declare_user(&mut self, user: &str) {
+        self.access.removed.retain(|_, removed| removed != user);
+    }
+
+    /// The users and passwords that must not log in at any moment.
+    pub fn removed_passwords(&self) -> Vec<(String, String)> {
+        self.access.removed.iter().map(|(password, user)| (user.clone(), password.clone())).collect()
+    }
+
+    /// Rule 4, for a login between two audits.
+    pub fn judge_removed_password(&mut self, user: &str, password: &str, is_accepted: bool) {
+        self.count("logins at any moment", 1);
+        if is_accepted && self.access.removed.remove(password).is_some() {
+            self.report_for_user(
+                user,
+                Symptom::NotRevoked,
+                format!("a password of the removed user {user} logs in"),
+            );
+        }
     }
 
     /// Rules 4 and 5.
@@ -94,6 +130,14 @@ impl Ledger {
         }
     }
 
+    fn report_for_user(&mut self, user: &str, symptom: Symptom, message: String) {
+        let mut circumstances = self.circumstances.clone();
+        if self.access.removed_without_cluster.contains(user) {
+            circumstances.insert(Circumstance::RemovedWithoutCluster);
+        }
+        self.findings.push(Finding { symptom, circumstances, message });
+    }
+
     fn check_permissions(&mut self, view: &AccessView, login: &Login) {
         let Some(readable) = &login.readable else { return };
         let user = &login.user;
@@ -125,7 +169,9 @@ impl Ledger {
         let is_replaced = declared.is_none_or(|declared| declared.is_ready && !is_current);
         let still_works = (is_replaced && readable.is_some())
             .then(|| format!("a password of {user} has worked although it was removed or replaced"));
-        self.doubt(now, Symptom::NotRevoked, password, still_works);
+        if let Some(message) = self.lasting_doubt(now, Symptom::NotRevoked, password, still_works) {
+            self.report_for_user(user, Symptom::NotRevoked, message);
+        }
 
         let expected = declared.filter(|it| it.is_ready && is_current).map(|it| &it.readable & &view.topics);
         let differs = expected.filter(|expected| readable.as_ref() != Some(expected));

@@ -11,6 +11,12 @@ use crate::histories::site::{Site, TOPICS, TopicAt};
 #[derive(Default)]
 pub(super) struct Handover {
     pub records: BTreeSet<Place>,
+    /// The partitions in which the group must have an offset.
+    pub committed: BTreeSet<usize>,
+    /// After a promotion: the source's tombstones.
+    pub tombstones: BTreeSet<Place>,
+    /// After a failover: all the source's records, of which it may lack the last.
+    pub on_source: BTreeSet<Place>,
     pub circumstances: BTreeSet<Circumstance>,
     /// After a promotion: what the copy lacked when it was last seen.
     pub copy_start: Option<CopyStart>,
@@ -45,10 +51,11 @@ impl Ledger {
         }
     }
 
-    /// A commit switches the link. Only what is announced from now on applies to the topics after the switch.
-    pub fn request_switch(&mut self, target: Site) {
+    /// A commit switches the link. Only an adoption from now on applies to the topics after the switch.
+    pub fn request_switch(&mut self, now: Millis, target: Site) {
+        self.switch_requested_at = now;
         for name in TOPICS {
-            self.statements_of(&TopicAt::new(target, name)).await_announcement();
+            self.statements_of(&TopicAt::new(target, name)).forget_adoption();
         }
     }
 
@@ -66,8 +73,13 @@ impl Ledger {
             CopyStart { log, before_start, unread }
         });
 
-        self.switch(now, source, target, records);
-        self.handovers.get_mut(target).expect("a switch hands over").copy_start = start;
+        let mut handover = Handover { records, copy_start: start, ..Handover::default() };
+        if let Some(&log) = self.live.get(&TopicAt::new(source, &target.name)) {
+            // An offset that the source got after the promotion began is not copied any more.
+            handover.committed = self.logs[log].partitions_committed_before(self.switch_requested_at);
+            handover.tombstones = self.tombstones(log);
+        }
+        self.switch(now, source, target, handover);
     }
 
     /// Judges the start of a promoted copy, at the first view after the promotion. The link may have replaced the copy
@@ -94,6 +106,7 @@ impl Ledger {
     pub fn fail_over(&mut self, now: Millis, source: Site, target: &TopicAt, promise: FailoverPromise) {
         let mut records =
             self.source_records(now, source, target, promise.copied_until.unwrap_or(Millis::MIN));
+        let on_source = self.source_records(now, source, target, Millis::MAX);
         self.count("topics that failed over", 1);
 
         if let Some(copy) = self.live.get(target).map(|log| &self.logs[*log]) {
@@ -102,11 +115,10 @@ impl Ledger {
 
             // Whatever the lag, the copy keeps what it has shown, unless its source may have deleted that.
             if !promise.has_approval {
-                let kept = self.source_records(now, source, target, Millis::MAX);
-                records.extend(copy.owed(&self.records, now).filter(|place| kept.contains(place)));
+                records.extend(copy.owed(&self.records, now).filter(|place| on_source.contains(place)));
             }
         }
-        self.switch(now, source, target, records);
+        self.switch(now, source, target, Handover { records, on_source, ..Handover::default() });
     }
 
     /// The records that the source had for certain, even if it is lost, and that were committed before a time.
@@ -121,7 +133,7 @@ impl Ledger {
         self.logs[log].owed(&self.records, before).filter(|place| certain.contains(place)).collect()
     }
 
-    fn switch(&mut self, now: Millis, source: Site, target: &TopicAt, records: BTreeSet<Place>) {
+    fn switch(&mut self, now: Millis, source: Site, target: &TopicAt, mut handover: Handover) {
         self.homes.insert(target.name.clone(), target.site);
 
         // An old topic can have older records than its new source. The group had no way to read those.
@@ -132,8 +144,11 @@ impl Ledger {
             self.records.passed.extend(older.map(|place| place.record));
         }
 
+        let source_topic = TopicAt::new(source, &target.name);
+        let source_id = self.logs.iter().rfind(|log| log.topic == source_topic).map(|log| log.id.clone());
         if let Some(&log) = self.live.get(target) {
             let log = &mut self.logs[log];
+            log.switched_from = source_id;
             log.is_copy = false;
             log.last_copied_at = Some(now);
             // While it was a copy, it lost whatever its source lost, for reasons that were stated there.
@@ -142,9 +157,9 @@ impl Ledger {
             let inherited = Vec::from_iter(log.last_view.own_configs.keys().copied());
             let viewed_at = log.viewed_at;
             self.statements_of(target).guard_inherited(inherited.into_iter());
-            self.copy_stated_values(now, &TopicAt::new(source, &target.name), target, viewed_at);
+            self.copy_stated_values(now, &source_topic, target, viewed_at);
         }
-        let circumstances = [Circumstance::Switched].into();
-        self.handovers.insert(target.clone(), Handover { records, circumstances, copy_start: None });
+        handover.circumstances.insert(Circumstance::Switched);
+        self.handovers.insert(target.clone(), handover);
     }
 }

@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::protection::Protection;
 use super::records::Records;
 use super::statements::Allowance;
 use super::{Key, Ledger, LogId, Millis, Place, SECOND, Setting, TopicView, Waiver};
 use crate::histories::finding::Circumstance;
+use crate::histories::scale::TOMBSTONE_RETENTION;
 use crate::histories::site::TopicAt;
 
 /// How long a restore or a switch may take to fix the records that it has. Retention goes on meanwhile.
@@ -22,23 +24,31 @@ pub(super) struct Log {
     pub is_copy: bool,
     /// When a switch last ended its time as a copy.
     pub last_copied_at: Option<Millis>,
+    /// The id of the topic whose clients it got in that switch.
+    pub switched_from: Option<String>,
     /// Whether compaction was ever stated for it.
     pub has_compacted: bool,
     /// Whether a loss of its records has been reported.
     pub has_reported_loss: bool,
+    /// Whether a deleted key that it has again has been reported.
+    pub has_reported_revival: bool,
     /// When it was first seen.
     pub found_at: Millis,
     pub viewed_at: Millis,
     /// The last view, without its records.
     pub last_view: TopicView,
-    /// Since when every view has found it protected by a policy.
-    pub protected_since: Option<Millis>,
+    /// Set while every view has found it protected by a policy.
+    pub protection: Option<Protection>,
     /// Set once the topic or its cluster is gone: the records that it had for certain until then.
     pub final_records: Option<BTreeSet<Place>>,
     /// Whether it has ended with its cluster, and not by a deletion.
     pub is_lost: bool,
-    /// When a plan said that the backup covers its deletion.
-    pub covered_at: Option<Millis>,
+    /// Whether its cluster's backup worked at the last view. After a deletion, whether it did so around that.
+    pub is_backed_up: bool,
+    /// When a view first lacked it.
+    pub deleted_by: Option<Millis>,
+    /// Since when every view has found an offset of the group, for each partition that has one.
+    pub committed_since: BTreeMap<usize, Millis>,
     pub circumstances: BTreeSet<Circumstance>,
 }
 
@@ -67,15 +77,19 @@ impl Log {
             accepted: BTreeMap::new(),
             is_copy: false,
             last_copied_at: None,
+            switched_from: None,
             has_reported_loss: false,
+            has_reported_revival: false,
             has_compacted: false,
             found_at: now,
             viewed_at: now,
             last_view: TopicView::default(),
-            protected_since: None,
+            protection: None,
             final_records: None,
             is_lost: false,
-            covered_at: None,
+            is_backed_up: false,
+            deleted_by: None,
+            committed_since: BTreeMap::new(),
             circumstances: BTreeSet::new(),
         }
     }
@@ -103,7 +117,9 @@ impl Ledger {
     pub(super) fn may_lose(&self, log: LogId, allowance: &Allowance, place: Place, time: Millis) -> bool {
         let age = time + self.clock_ahead_max - self.records.get(place.record).timestamp;
         let has_expired = allowance.retention.is_some_and(|retention| age >= retention);
-        let is_compacted = allowance.compacts && self.logs[log].is_superseded(&self.records, place);
+        let is_old_tombstone = self.records.get(place.record).is_tombstone && age >= TOMBSTONE_RETENTION;
+        let is_compacted =
+            allowance.compacts && (is_old_tombstone || self.logs[log].is_superseded(&self.records, place));
         let is_waived = allowance.waivers.iter().any(|waiver| match *waiver {
             Waiver::Deletion | Waiver::Untiering => true,
             Waiver::RecordsBefore { partition, offset } => {

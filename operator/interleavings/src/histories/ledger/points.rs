@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use super::{Ledger, LogId, Millis, SECOND, Waiver};
 use crate::histories::finding::Symptom;
 use crate::histories::scale::DELETE_DELAY;
-use crate::histories::site::{Site, TopicAt};
+use crate::histories::site::Site;
 
 /// The margin within which the ledger does not know on which side of a limit something falls.
 pub(super) const MARGIN: Millis = 10 * SECOND;
@@ -59,7 +59,7 @@ pub(super) struct Point {
 pub(super) struct Backup {
     /// In the order of the true time.
     points: Vec<Point>,
-    /// The topics that a plan has said that the backup leaves out.
+    /// The topics that a commit has ever taken out of the backup.
     pub excluded: BTreeSet<String>,
 }
 
@@ -98,33 +98,15 @@ impl Ledger {
         self.count("consistent points", usize::from(is_consistent));
     }
 
-    /// Whether a choice is exactly a point that Ottla has called consistent.
-    pub(super) fn is_consistent(&self, choice: &Choice) -> bool {
-        let Choice::Exact(name) = choice else { return false };
-        self.backup.points.iter().any(|point| point.name == *name && point.is_consistent)
-    }
-
-    /// Whether a link may have been writing a log while the point of an exact restore was written, and Ottla has not
-    /// called that point consistent. A link copies no markers, so such a point can end within a transaction.
-    pub(super) fn is_point_of_copy(&self, choice: &Choice, log: LogId) -> bool {
-        let Choice::Exact(name) = choice else { return false };
-        let log = &self.logs[log];
-        self.backup
-            .points
-            .iter()
-            .filter(|point| point.name == *name)
-            .any(|point| !point.is_consistent && (log.is_copy || log.last_copied_at >= Some(point.time)))
-    }
-
-    /// A plan says that the backup no longer has a topic.
+    /// A commit takes a topic out of the backup.
     pub fn exclude_from_backup(&mut self, topic: &str) {
         self.backup.excluded.insert(topic.to_owned());
     }
 
-    /// A plan says that the backup covers a topic's deletion, and the cluster's status says that the backup works.
-    pub fn cover(&mut self, now: Millis, topic: &TopicAt) {
-        if let Some(&log) = self.live.get(topic) {
-            self.logs[log].covered_at = Some(now);
+    /// The main cluster is lost, or loses its bucket. The last records of a topic that it has just deleted may not be there.
+    pub fn end_uploads(&mut self, now: Millis) {
+        for log in &mut self.logs {
+            log.is_backed_up &= log.deleted_by.is_some_and(|time| time + MARGIN < now);
         }
     }
 

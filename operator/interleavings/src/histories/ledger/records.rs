@@ -11,7 +11,7 @@ pub const GROUP: &str = "billing";
 const VALUE_PREFIX: &str = "record-";
 const VALUE_DIGIT_COUNT: usize = 6;
 
-/// Identifies a record in every topic, cluster and bucket, because it is the record's value.
+/// Identifies a record in every topic, cluster and bucket, because it is the record's value or a tombstone's header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RecordId(usize);
 
@@ -28,10 +28,14 @@ pub enum Outcome {
     Committed(Millis),
 }
 
-pub(super) struct Record {
-    pub key: u8,
+pub type RecordKey = u64;
+
+#[derive(Clone, Copy)]
+pub struct Record {
+    pub key: RecordKey,
     pub timestamp: Millis,
     pub transaction: Option<TransactionId>,
+    pub is_tombstone: bool,
 }
 
 #[derive(Default)]
@@ -88,14 +92,17 @@ impl Ledger {
     }
 
     /// Names a record that a producer is about to send.
-    pub fn new_record(&mut self, key: u8, timestamp: Millis, transaction: Option<TransactionId>) -> RecordId {
-        self.records.all.push(Record { key, timestamp, transaction });
+    pub fn new_record(&mut self, record: Record) -> RecordId {
+        self.records.all.push(record);
         RecordId(self.records.all.len() - 1)
     }
 
     /// A broker has acknowledged a record.
     pub fn acknowledge(&mut self, now: Millis, topic: &TopicAt, place: Place) {
         let Some(&log) = self.live.get(topic) else { return };
+        if self.is_dropped_as_duplicate(log, place) {
+            return;
+        }
         self.logs[log].entries.entry(place).or_insert(Entry::owed_since(now));
         self.count("acknowledged records", 1);
     }

@@ -1,37 +1,45 @@
-//! What a restore promises: it has the records of its point, holds their retention, and splits no transaction.
+//! What a restore promises: it has the records and the group's offsets of its point, and holds their retention. A deleted
+//! topic also has every later record.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::handover::Handover;
-use super::points::MARGIN;
+use super::log::Log;
+use super::points::{MARGIN, Point};
 use super::topics::described;
-use super::{Choice, ClusterView, Key, Ledger, LogId, Millis, Place, TopicView, TransactionId, Waiver};
+use super::transactions::Restored;
+use super::{Choice, ClusterView, GROUP, Key, Ledger, LogId, Millis, Place, SECOND, TopicView, Waiver};
 use crate::histories::finding::{Circumstance, Symptom};
 use crate::histories::scale::DELETE_DELAY;
 use crate::histories::site::{Site, TopicAt};
+
+/// How long after its producer has seen a commit the markers of a transaction may still be written.
+const MARKER_LAG_MAX: Millis = 2 * SECOND;
 
 /// A restore that the team has asked for.
 #[derive(Clone)]
 pub(super) struct Request {
     choice: Choice,
     time: Millis,
+    /// Whether it is the restore of a topic that does not name the group.
+    omits_group: bool,
 }
 
-/// A log that a restore has created, and the one that it was restored from.
-pub(super) struct Restored {
-    log: LogId,
+/// What a restore owes for one topic.
+struct Promise {
+    /// The log that is restored.
     source: LogId,
-    /// The restore, if the manual says that it has whole transactions. Topics of one restore have the same value.
-    exact_restore: Option<String>,
-    /// Whether Ottla has called its point consistent, so that a transaction is in all of its partitions or in none.
-    is_consistent: bool,
+    handover: Handover,
+    /// The ways in which the restore is more, or less, than one moment of the cluster.
+    blur: BTreeSet<Circumstance>,
 }
 
 impl Ledger {
     /// The restore of one topic is requested. The request also applies if a `KafkaTopic` repeats it later.
-    pub fn request_topic_restore(&mut self, now: Millis, topic: &TopicAt, choice: Choice) {
-        self.statements_of(topic).await_announcement();
-        self.topic_restores.insert(topic.clone(), Request { choice, time: now });
+    pub fn request_topic_restore(&mut self, now: Millis, topic: &TopicAt, choice: Choice, groups: &[String]) {
+        self.statements_of(topic).forget_adoption();
+        let omits_group = !groups.iter().any(|group| group == GROUP);
+        self.topic_restores.insert(topic.clone(), Request { choice, time: now, omits_group });
     }
 
     /// The last request for this topic is confirmed. The points that have expired since promise nothing any more.
@@ -43,7 +51,7 @@ impl Ledger {
 
     /// A cluster is created from the backup. Its first view is judged as that restore.
     pub fn request_cluster_restore(&mut self, now: Millis, site: Site, choice: Choice) {
-        self.cluster_restores.insert(site, Request { choice, time: now });
+        self.cluster_restores.insert(site, Request { choice, time: now, omits_group: false });
     }
 
     /// Begins the logs of the topics that a restore has created, and hands over the records that it must have.
@@ -68,16 +76,18 @@ impl Ledger {
             self.count("restored topics", 1);
 
             let Some(request) = self.topic_restores.get(&topic).cloned() else { continue };
-            let Some((source, records)) = self.promised_records(view.began, &request, source_id) else {
+            if request.omits_group {
+                self.note_for(log, Circumstance::RestoredWithoutGroups);
+            }
+            let Some(Promise { source, handover, blur }) = self.promise(view.began, &request, source_id)
+            else {
                 continue;
             };
-            self.check_restored_records_are_held(request.time, log, source, &records, topic_view);
+
+            self.check_restored_records_are_held(request.time, log, source, &handover.records, topic_view);
             self.logs[log].has_compacted = self.logs[source].has_compacted;
-            self.handovers.insert(topic, Handover { records, ..Handover::default() });
-            let exact_restore =
-                self.promises_whole_transactions(&request.choice, source).then(|| name.clone());
-            let is_consistent = self.is_consistent(&request.choice);
-            restored.push(Restored { log, source, exact_restore, is_consistent });
+            self.handovers.insert(topic, handover);
+            restored.push(Restored { log, source, restore: name.clone(), blur });
         }
         restored
     }
@@ -95,7 +105,8 @@ impl Ledger {
         for source in promised {
             let source_log = &self.logs[source];
             let topic = TopicAt::new(site, &source_log.topic.name);
-            let Some((_, records)) = self.promised_records(view.began, request, &source_log.id) else {
+            let Some(Promise { handover, blur, .. }) = self.promise(view.began, request, &source_log.id)
+            else {
                 continue;
             };
 
@@ -118,23 +129,24 @@ impl Ledger {
             self.logs[log].circumstances = inherited;
             self.logs[log].has_compacted = self.logs[source].has_compacted;
             self.note_for(log, Circumstance::ClusterRestored);
-            // The manual warns that the manifests in Git apply to a rebuilt cluster. A drill has none.
+            // The manifests in Git state the retention of a rebuilt cluster's topics. A drill has none.
             if site == Site::Drill {
-                self.check_restored_records_are_held(request.time, log, source, &records, topic_view);
+                self.check_restored_records_are_held(
+                    request.time,
+                    log,
+                    source,
+                    &handover.records,
+                    topic_view,
+                );
             }
-            self.handovers.insert(topic, Handover { records, ..Handover::default() });
-            let exact_restore = self.promises_whole_transactions(choice, source).then(|| site.to_string());
-            restored.push(Restored { log, source, exact_restore, is_consistent: self.is_consistent(choice) });
+            self.handovers.insert(topic, handover);
+            restored.push(Restored { log, source, restore: site.to_string(), blur });
         }
         restored
     }
 
-    fn promises_whole_transactions(&self, choice: &Choice, source: LogId) -> bool {
-        matches!(choice, Choice::Exact(_)) && !self.is_point_of_copy(choice, source)
-    }
-
-    /// The log from which a topic with this id is restored, and the records that the restore must have.
-    fn promised_records(&self, now: Millis, request: &Request, id: &str) -> Option<(LogId, BTreeSet<Place>)> {
+    /// What the restore of the topic with this id owes; `None` unless a point that the ledger knows has that topic.
+    fn promise(&self, now: Millis, request: &Request, id: &str) -> Option<Promise> {
         let choice = &request.choice;
         // The newest point never expires. For a deleted topic, only an older one that is still kept is promised.
         let candidates = self.candidate_points(choice, request.time).enumerate();
@@ -144,26 +156,40 @@ impl Ledger {
         })?;
         let log = &self.logs[source];
 
-        // The point that covers a deletion expires like any other.
-        let covered_at = log.covered_at.filter(|time| request.time < time + DELETE_DELAY - MARGIN);
-        let committed_before = match (choice, covered_at) {
-            (Choice::Latest, Some(covered_at))
-                if self.logs[source].final_records.is_some() && covered_at < request.time =>
-            {
-                point.time.max(covered_at)
+        // The last records of a deleted topic expire like a point of that time.
+        let has_last_records = *choice == Choice::Latest
+            && log.is_backed_up
+            && log.deleted_by.is_some()
+            && request.time < log.viewed_at + DELETE_DELAY - MARGIN;
+        // The topic existed when it last acknowledged a record. A later commit may have found no partition for its marker.
+        let existed_at = log.entries.values().map(|entry| entry.since).fold(log.viewed_at, Millis::max);
+        let committed_before = |place: Place| {
+            if !has_last_records {
+                point.time
+            } else if self.records.get(place.record).transaction.is_some() {
+                point.time.max(existed_at - MARKER_LAG_MAX)
+            } else {
+                Millis::MAX
             }
-            _ => point.time,
         };
+
         // Without a name, Ottla may choose a newer point than the ledger knows, which has the deletions up to now.
         let seen_after =
             if matches!(choice, Choice::Exact(_) | Choice::From(_)) { point.ended_by } else { now };
         let certain = self.certain_records(now, source);
-
         let promised = log.entries.iter().filter(|(place, entry)| {
-            let is_committed = self.records.due_at(**place, entry).is_some_and(|due| due < committed_before);
+            let due_at = self.records.due_at(**place, entry);
+            let is_committed = due_at.is_some_and(|due| due < committed_before(**place));
             is_committed && (entry.seen_at >= seen_after || certain.contains(place))
         });
-        Some((source, promised.map(|(place, _)| *place).collect()))
+
+        let handover = Handover {
+            records: promised.map(|(place, _)| *place).collect(),
+            committed: log.partitions_committed_before(point.time),
+            circumstances: BTreeSet::from_iter(has_last_records.then_some(Circumstance::Undeleted)),
+            ..Handover::default()
+        };
+        Some(Promise { source, handover, blur: blur(choice, point, log) })
     }
 
     /// Rule 1: retention does not delete restored records at once, because the restore holds it.
@@ -197,55 +223,21 @@ impl Ledger {
             self.report_for(log, Symptom::RestoredRecordsNotHeld, message);
         }
     }
+}
 
-    /// Rule 2: an exact restore has all or none of a transaction's records in a partition. If its point is consistent,
-    /// that holds for all its topics together.
-    pub(super) fn check_transactions_are_whole(&mut self, restored: &[Restored], view: &ClusterView) {
-        type Partitions = BTreeSet<(LogId, usize)>;
-        let mut transactions: BTreeMap<(&str, TransactionId), (Partitions, Partitions)> = BTreeMap::new();
-        let mut consistent_restores = BTreeSet::new();
+/// The ways in which the restore of a log is not one moment of its cluster. They excuse nothing, and only name causes.
+fn blur(choice: &Choice, point: &Point, log: &Log) -> BTreeSet<Circumstance> {
+    let is_exact = matches!(choice, Choice::Exact(_));
+    let was_copy = log.is_copy || log.last_copied_at >= Some(point.time);
 
-        for Restored { log, source, exact_restore, is_consistent } in restored {
-            let Some(restore) = exact_restore else { continue };
-            if *is_consistent {
-                consistent_restores.insert(restore.as_str());
-            }
-
-            let topic_view = &view.topics[&self.logs[*log].topic.name];
-            let source = &self.logs[*source];
-            for place in source.entries.keys() {
-                let Some(transaction) = self.records.get(place.record).transaction else { continue };
-                let (present, absent) = transactions.entry((restore, transaction)).or_default();
-
-                // Retention and compaction remove parts of transactions in any topic.
-                let may_be_compacted = source.has_compacted && source.is_superseded(&self.records, *place);
-                if topic_view.records.contains(place) {
-                    present.insert((*log, place.partition));
-                } else if topic_view.lacks(*place) && !topic_view.starts_after(*place) && !may_be_compacted {
-                    absent.insert((*log, place.partition));
-                }
-            }
-        }
-
-        transactions.retain(|_, (present, _)| !present.is_empty());
-        let checked_count = transactions.len();
-        let halved =
-            transactions.values().find_map(|(present, absent)| present.intersection(absent).next().copied());
-        transactions.retain(|(restore, _), _| consistent_restores.contains(restore));
-        let split =
-            transactions.values().find_map(|(present, absent)| absent.difference(present).next().copied());
-        self.count("restored transactions of consistent points", transactions.len());
-        self.count("restored transactions", checked_count);
-
-        if let Some((log, partition)) = halved {
-            let message =
-                format!("an exact restore has committed a part of a transaction in partition {partition}");
-            self.report_for(log, Symptom::HalfTransaction, message);
-        }
-        if let Some((log, partition)) = split {
-            let message =
-                format!("an exact restore has a transaction in another partition, but not in {partition}");
-            self.report_for(log, Symptom::SplitTransaction, message);
-        }
+    let mut blur = BTreeSet::new();
+    if !is_exact {
+        blur.insert(Circumstance::InexactRestore);
+    } else if !point.is_consistent {
+        blur.insert(Circumstance::InconsistentPoint);
     }
+    if was_copy && !blur.is_empty() {
+        blur.insert(Circumstance::PointOfCopy);
+    }
+    blur
 }

@@ -1,8 +1,8 @@
-//! What people have stated, or Ottla has announced, that allows a topic to lose records.
+//! What people have stated that allows a topic to lose records.
 //!
 //! A value in a manifest or in an admin request is a statement. A manifest's *silence* about a key states the cluster's
-//! default, but not while the key is *guarded*: its value came from Git, a restore or a link, and since then no plan has
-//! announced that it changes. So a config that is reset behind everyone's back excuses no loss.
+//! default, but not while the key is *guarded*: its value came from Git, a restore or a link, and since then the team has
+//! not accepted a [`Reset`] of it. So a config that is reset behind everyone's back excuses no loss.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,7 +28,16 @@ pub enum Setting {
     Value(String),
 }
 
-/// A loss that was requested or announced.
+/// How a commit has asked for the cluster's defaults in place of a topic's own configs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reset {
+    /// The topic's manifest had the keys, and no longer has them.
+    RemovedKeys,
+    /// The manifest has `adopt: true`, which accepts whatever the topic has had.
+    Adoption,
+}
+
+/// A loss that was requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Waiver {
     /// The topic is deleted.
@@ -53,8 +62,8 @@ pub(super) struct Statements {
     waivers: BTreeMap<Waiver, Millis>,
     /// The guarded keys, each with its last value in Git if it comes from there.
     guarded: BTreeMap<Key, Option<String>>,
-    /// Whether a plan has announced other configs since a restore or a switch was requested.
-    is_announced: bool,
+    /// Whether an adoption has accepted other configs since a restore or a switch was requested.
+    is_adopted: bool,
 }
 
 /// What was allowed at any time of a period.
@@ -100,7 +109,7 @@ impl Statements {
 
     /// Guards the configs that a restore or a link has given to a topic.
     pub fn guard_inherited(&mut self, keys: impl Iterator<Item = Key>) {
-        if self.is_announced {
+        if self.is_adopted {
             return;
         }
         for key in keys {
@@ -110,8 +119,8 @@ impl Statements {
         }
     }
 
-    pub fn await_announcement(&mut self) {
-        self.is_announced = false;
+    pub fn forget_adoption(&mut self) {
+        self.is_adopted = false;
     }
 }
 
@@ -129,17 +138,25 @@ impl Ledger {
         self.defaults.entry(site).or_default().state(now, key, Setting::Value(value));
     }
 
-    /// A plan says that a topic's configs change so that records are, or may be, deleted.
-    pub fn announce_configs(&mut self, now: Millis, topic: &TopicAt) {
+    /// A commit asks for a reset of a topic's configs, and its plan says that records are, or may be, deleted.
+    pub fn accept_reset(&mut self, now: Millis, topic: &TopicAt, reset: Reset) {
         let statements = self.statements_of(topic);
-        statements.guarded.clear();
-        statements.is_announced = true;
+        if reset == Reset::Adoption {
+            statements.guarded.clear();
+            statements.is_adopted = true;
+        } else {
+            // What a restore or a link has set was never in Git, so no commit has removed it.
+            statements.guarded.retain(|_, value_in_git| value_in_git.is_none());
+        }
+
         for key in Key::ALL {
-            statements.state(now, key, Setting::Default);
+            if !statements.guarded.contains_key(&key) {
+                statements.state(now, key, Setting::Default);
+            }
         }
     }
 
-    /// A plan announces this loss, or an administrator requests it.
+    /// An administrator or a field in Git requests this loss.
     pub fn waive(&mut self, now: Millis, topic: &TopicAt, waiver: Waiver) {
         self.statements_of(topic).waivers.insert(waiver, now);
     }
@@ -159,7 +176,7 @@ impl Ledger {
             }
         }
 
-        // The operator may need long for an announced deletion, as when the cluster is down.
+        // The operator may need long for a requested deletion, as when the cluster is down.
         if let Some(until) = statements.waivers.get_mut(&Waiver::Deletion)
             && manifest.is_terminating
         {

@@ -1,6 +1,10 @@
 //! Each rule of the ledger can fail, and each excuse applies only as far as it was stated.
 
+mod clients;
+mod restores;
+
 use super::*;
+use crate::histories::scale::TOMBSTONE_RETENTION;
 
 const MINUTE: Millis = 60 * SECOND;
 const TOPIC: &str = "orders";
@@ -10,6 +14,7 @@ struct Story {
     ledger: Ledger,
     now: Millis,
     topic: TopicView,
+    has_backup: bool,
 }
 
 fn at(site: Site) -> TopicAt {
@@ -30,13 +35,17 @@ impl Story {
             .into(),
             ..TopicView::default()
         };
-        let mut story = Self { ledger: Ledger::default(), now: 1000 * MINUTE, topic };
+        let mut story = Self { ledger: Ledger::default(), now: 1000 * MINUTE, topic, has_backup: true };
         assert_eq!(story.view(Site::Main), []);
         story
     }
 
-    fn write_in(&mut self, partition: usize, key: u8, transaction: Option<TransactionId>) -> Place {
-        let record = self.ledger.new_record(key, self.now, transaction);
+    fn write_in(&mut self, partition: usize, key: RecordKey, transaction: Option<TransactionId>) -> Place {
+        self.append(partition, Record { key, timestamp: self.now, transaction, is_tombstone: false })
+    }
+
+    fn append(&mut self, partition: usize, record: Record) -> Place {
+        let record = self.ledger.new_record(record);
         let ends = &mut self.topic.partitions[partition];
         let place = Place { partition, offset: ends.end, record };
         ends.end += 1;
@@ -50,6 +59,10 @@ impl Story {
 
     fn write(&mut self) -> Place {
         self.write_in(0, 0, None)
+    }
+
+    fn write_tombstone(&mut self) -> Place {
+        self.append(0, Record { key: 0, timestamp: self.now, transaction: None, is_tombstone: true })
     }
 
     fn delete_records(&mut self) {
@@ -76,6 +89,7 @@ impl Story {
             ended: self.now,
             topics,
             has_protection,
+            has_backup: self.has_backup,
             ..ClusterView::default()
         };
         self.ledger.judge(site, &view);
@@ -102,7 +116,7 @@ impl Story {
 
     /// Restores the topic beside itself, and lets `change` say how the result differs.
     fn restore(&mut self, choice: Choice, change: impl FnOnce(&mut TopicView)) -> Vec<Symptom> {
-        self.ledger.request_topic_restore(self.now, &TopicAt::new(Site::Main, "restored"), choice);
+        self.ledger.request_topic_restore(self.now, &TopicAt::new(Site::Main, "restored"), choice, &[]);
         let mut restored = TopicView {
             id: "second".to_owned(),
             restored_from: Some("first".to_owned()),
@@ -139,11 +153,49 @@ fn a_key_that_leaves_a_manifest_states_the_default_only_if_the_plan_says_so() {
         story.now += 2 * MINUTE;
 
         if is_announced {
-            story.ledger.announce_configs(story.now, &at(Site::Main));
+            story.ledger.accept_reset(story.now, &at(Site::Main), Reset::RemovedKeys);
         }
         story.apply_manifest(Site::Main, &[]);
         story.topic.own_configs.clear();
         story.delete_records();
+        assert_eq!(story.view(Site::Main), expected);
+    }
+}
+
+#[test]
+fn only_an_adoption_accepts_the_reset_of_a_config_that_was_never_in_git() {
+    for (reset, expected) in [(Reset::RemovedKeys, vec![Symptom::RecordsLost]), (Reset::Adoption, vec![])] {
+        let mut story = Story::new();
+        story.ledger.statements_of(&at(Site::Main)).guard_inherited([Key::Retention].into_iter());
+        story.write();
+        story.now += 2 * MINUTE;
+
+        story.ledger.accept_reset(story.now, &at(Site::Main), reset);
+        story.apply_manifest(Site::Main, &[]);
+        story.topic.own_configs.clear();
+        story.delete_records();
+        assert_eq!(story.view(Site::Main), expected);
+    }
+}
+
+#[test]
+fn a_tombstone_goes_only_after_its_retention_and_with_the_value_that_it_deletes() {
+    let cases = [
+        (TOMBSTONE_RETENTION, false, vec![]),
+        (TOMBSTONE_RETENTION / 2, false, vec![Symptom::RecordsLost]),
+        (TOMBSTONE_RETENTION, true, vec![Symptom::DeletedKeyReturns]),
+    ];
+    for (age, keeps_value, expected) in cases {
+        let mut story = Story::new();
+        story.set(Key::CleanupPolicy, "compact");
+        let value = story.write();
+        let tombstone = story.write_tombstone();
+        story.now += age;
+
+        story.topic.records.remove(&tombstone);
+        if !keeps_value {
+            story.topic.records.remove(&value);
+        }
         assert_eq!(story.view(Site::Main), expected);
     }
 }
@@ -162,22 +214,39 @@ fn compaction_excuses_only_a_record_whose_key_has_a_later_one() {
 }
 
 #[test]
-fn a_topic_may_be_deleted_only_as_announced_and_never_against_a_policy() {
+fn a_topic_may_be_deleted_only_on_request_and_never_against_a_policy() {
     let cases = [
         (false, false, vec![Symptom::RecordsLost]),
         (true, false, vec![]),
         (true, true, vec![Symptom::ProtectedRecordsLost]),
     ];
-    for (is_announced, is_protected, expected) in cases {
+    for (is_requested, is_protected, expected) in cases {
         let mut story = Story::new();
         story.topic.is_protected = is_protected;
         story.write();
         assert_eq!(story.view(Site::Main), []);
 
-        if is_announced {
+        if is_requested {
             story.ledger.waive(story.now, &at(Site::Main), Waiver::Deletion);
         }
         assert_eq!(story.judge(Site::Main, BTreeMap::new()), expected);
+    }
+}
+
+#[test]
+fn a_policy_lets_only_the_retention_go_on_that_a_topic_had_before() {
+    for (is_stated_before, expected) in [(true, vec![]), (false, vec![Symptom::ProtectedRecordsLost])] {
+        let mut story = Story::new();
+        if is_stated_before {
+            story.set(Key::Retention, "0");
+        }
+        story.topic.is_protected = true;
+        story.write();
+        assert_eq!(story.view(Site::Main), []);
+
+        story.set(Key::Retention, "0");
+        story.delete_records();
+        assert_eq!(story.view(Site::Main), expected);
     }
 }
 
@@ -225,50 +294,6 @@ fn a_group_must_have_consumed_what_is_below_its_offset() {
     assert_eq!(story.view(Site::Main), []);
     story.topic.partitions[0].committed = Some(2);
     assert_eq!(story.view(Site::Main), [Symptom::GroupSkips]);
-}
-
-#[test]
-fn a_restore_has_the_records_before_its_point_and_needs_no_later_one() {
-    for (lacks_earlier, expected) in [(true, vec![Symptom::RecordsLost]), (false, vec![])] {
-        let mut story = Story::new();
-        let earlier = story.write();
-        let choice = story.write_point();
-        let later = story.write();
-
-        let lacking = if lacks_earlier { earlier } else { later };
-        assert_eq!(story.restore(choice, |restored| assert!(restored.records.remove(&lacking))), expected);
-    }
-}
-
-#[test]
-fn an_exact_restore_has_whole_transactions() {
-    for (partition, expected) in [(0, Symptom::HalfTransaction), (1, Symptom::SplitTransaction)] {
-        let mut story = Story::new();
-        let transaction = story.ledger.begin_transaction();
-        let first = story.write_in(0, 0, Some(transaction));
-        story.topic.records.remove(&first);
-        let choice = story.write_point();
-
-        let second = story.write_in(partition, 0, Some(transaction));
-        story.ledger.set_outcome(transaction, Outcome::Committed(story.now));
-        story.topic.records.insert(first);
-        assert_eq!(story.restore(choice, |restored| assert!(restored.records.remove(&second))), [expected]);
-    }
-}
-
-#[test]
-fn restored_records_that_had_expired_are_held() {
-    let mut story = Story::new();
-    story.write();
-    let choice = story.write_point();
-    story.now += 2 * MINUTE;
-
-    let symptoms = story.restore(choice, |restored| {
-        restored.own_configs.clear();
-        restored.records.clear();
-        restored.partitions[0].start = 1;
-    });
-    assert_eq!(symptoms, [Symptom::RestoredRecordsNotHeld]);
 }
 
 #[test]
@@ -424,9 +449,27 @@ fn a_removed_password_must_stop_working_for_good() {
 }
 
 #[test]
+fn the_password_of_a_removed_user_fails_at_every_moment_until_git_declares_the_user_again() {
+    for (is_declared, expected) in [(false, vec![Symptom::NotRevoked]), (true, vec![])] {
+        let mut story = Story::new();
+        story.ledger.remove_password("alice", "secret");
+        story.ledger.judge_removed_password("alice", "secret", /* is_accepted */ false);
+        assert_eq!(story.symptoms(), []);
+
+        if is_declared {
+            story.ledger.declare_user("alice");
+        }
+        story.ledger.judge_removed_password("alice", "secret", /* is_accepted */ true);
+        assert_eq!(story.symptoms(), expected);
+    }
+}
+
+#[test]
 fn the_ledger_imports_nothing_of_the_product() {
     let ledger = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src/histories/ledger");
     let files = std::fs::read_dir(&ledger).unwrap().map(|entry| entry.unwrap().path());
+    // The only folder has these tests.
+    let files = files.filter(|path| !path.ends_with("tests"));
 
     for file in files.chain([ledger.with_extension("rs")]) {
         for path in std::fs::read_to_string(&file).unwrap().lines().filter_map(|it| it.strip_prefix("use ")) {

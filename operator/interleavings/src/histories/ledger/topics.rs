@@ -1,12 +1,12 @@
-//! Compares the view of a cluster with what its topics owe: no record is lost, none is invented, and no group skips one.
+//! Compares the view of a cluster with what its topics owe: no record is lost, and none is invented.
 
 use std::collections::BTreeMap;
 
 use super::handover::Handover;
 use super::log::{Entry, Log};
-use super::{ClusterView, GROUP, Ledger, LogId, Millis, Outcome, Place, TopicView, Waiver};
+use super::{ClusterView, Ledger, LogId, Millis, Outcome, Place, TopicView, Waiver};
 use crate::histories::finding::{Circumstance, Symptom};
-use crate::histories::site::{Site, TOPICS, TopicAt};
+use crate::histories::site::{Site, TopicAt};
 
 impl Ledger {
     /// Judges a view, and updates what the cluster's topics owe.
@@ -28,8 +28,6 @@ impl Ledger {
     /// A cluster's volumes are gone. Only its backup or its standby can owe its records now.
     pub fn lose_cluster(&mut self, now: Millis, site: Site) {
         for log in self.live_logs(site) {
-            // The backup covers a deletion by the point before it, which the operator has not waited for yet.
-            self.logs[log].covered_at = None;
             self.logs[log].is_lost = true;
             self.end_log(now, log);
         }
@@ -37,6 +35,7 @@ impl Ledger {
         self.handovers.retain(|topic, _| topic.site != site);
         if site == Site::Main {
             self.cancel_erasure();
+            self.end_uploads(now);
         }
     }
 
@@ -97,6 +96,9 @@ impl Ledger {
             if let Some(successor) = successor {
                 log.entries.retain(|place, _| !successor.records.contains(place));
             }
+            log.is_backed_up &= view.has_backup && !self.backup.excluded.contains(&log.topic.name);
+            log.deleted_by = Some(view.ended);
+
             let absent = TopicView { is_protected: view.has_protection, ..TopicView::default() };
             self.check_losses(id, view, &absent, "the topic is deleted");
             self.end_log(view.ended, id);
@@ -109,7 +111,11 @@ impl Ledger {
             if let Some(start) = handover.copy_start.take() {
                 self.check_copy_start(id, start, view);
             }
+            self.check_group_keeps_offsets(id, &handover.committed, view);
+            self.inherit_tombstones(cluster.began, id, &handover.tombstones);
+            let on_source = std::mem::take(&mut handover.on_source);
             self.receive(cluster.began, id, handover);
+            self.note_uncopied(id, &on_source, view);
         }
         self.accept_configs(cluster.ended, id, view);
         self.logs[id].has_compacted |= self.allowance(&self.logs[id].topic, self.logs[id].viewed_at).compacts;
@@ -132,13 +138,16 @@ impl Ledger {
                 self.records.passed.insert(place.record);
             }
         }
+        self.check_deleted_keys_stay_deleted(id, view);
         if self.is_read_by_group(id) {
             self.check_group(id, view);
         }
 
+        self.note_protection(cluster.ended, id, view.is_protected);
         let log = &mut self.logs[id];
         log.viewed_at = cluster.began;
-        log.protected_since = view.is_protected.then(|| log.protected_since.unwrap_or(cluster.ended));
+        log.is_backed_up = cluster.has_backup;
+        log.note_group_offsets(cluster.ended, view);
         log.last_view = TopicView { records: Default::default(), ..view.clone() };
         self.count("records read", view.records.len());
     }
@@ -187,10 +196,8 @@ impl Ledger {
         if log.last_view.is_held && view.is_held {
             despite_hold.retention = None;
         }
-        let mut despite_policy = stated.clone();
-        if let Some(since) = log.protected_since.filter(|_| view.is_protected) {
-            despite_policy.waivers.retain(|waiver| self.waived_at(&log.topic, *waiver) < Some(since));
-        }
+        let despite_policy =
+            if view.is_protected { self.despite_policy(id, stated.clone()) } else { stated.clone() };
 
         let rules = [
             (Symptom::RecordsLost, stated, "no statement allows that"),
@@ -221,39 +228,6 @@ impl Ledger {
             self.report_for(id, symptom, message);
         }
         missing
-    }
-
-    /// A copy's offsets take effect only with the switch, and a drill's never do.
-    fn is_read_by_group(&self, log: LogId) -> bool {
-        let topic = &self.logs[log].topic;
-        TOPICS.contains(&topic.name.as_str()) && self.home(&topic.name) == topic.site
-    }
-
-    /// Rule 3: the group has consumed every record below its offset.
-    fn check_group(&mut self, log: LogId, view: &TopicView) {
-        let is_behind_group =
-            |place: &&Place| view.partitions[place.partition].committed > Some(place.offset);
-        let behind = Vec::from_iter(view.records.iter().filter(is_behind_group).copied());
-
-        // A restore can bring back records that had been compacted away when the group passed them.
-        let may_be_compacted =
-            |place| self.logs[log].has_compacted && self.logs[log].is_superseded(&self.records, place);
-        // As in Kafka, a broker that is killed can show records again that were deleted just before.
-        let was_deleted = |place| self.was_deletion_requested(&self.logs[log].topic, place);
-        let is_skipped = |place: &&Place| {
-            !self.records.passed.contains(&place.record)
-                && !may_be_compacted(**place)
-                && !was_deleted(**place)
-        };
-        let skipped = Vec::from_iter(behind.iter().filter(is_skipped).copied());
-        self.count("records behind the group", behind.len());
-
-        if !skipped.is_empty() {
-            self.records.passed.extend(skipped.iter().map(|place| place.record));
-            let message =
-                format!("the offset of group {GROUP} is beyond {} that it never got", described(&skipped));
-            self.report_for(log, Symptom::GroupSkips, message);
-        }
     }
 
     pub(super) fn note_for(&mut self, log: LogId, circumstance: Circumstance) {

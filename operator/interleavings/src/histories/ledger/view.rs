@@ -24,6 +24,8 @@ pub struct ClusterView {
     pub unread: BTreeSet<String>,
     /// Whether the cluster's status says that it enforces the policy with `allowDeletion: false`.
     pub has_protection: bool,
+    /// Whether the cluster's status says that its backup works, and no fault of the history stands against that.
+    pub has_backup: bool,
 }
 
 /// One topic, read from its start with `read_committed`.

@@ -6,7 +6,7 @@ use crate::histories::ledger::{Key, Millis, SECOND};
 use crate::histories::manifests::{self, Resource, patched};
 use crate::histories::scale::{SHORT_RETENTION, UNLIMITED};
 use crate::histories::site::{PROTECTED_TOPIC, Site, TopicAt};
-use crate::histories::step::{Action, CLOCK_ERROR, History, Pick, Setup, Step, Theme};
+use crate::histories::step::{Accident, Action, CLOCK_ERROR, Habit, History, Pick, Setup, Step, Theme};
 use crate::store::Omission;
 
 /// Every example has this one topic.
@@ -19,6 +19,7 @@ const TAKEOVER: Action = Action::Drill { point: Pick::Latest, is_exact: false, t
 fn setup(topic: Value) -> Setup {
     Setup {
         themes: [].into(),
+        habit: Habit::Manual,
         broker_count: 1,
         default_retention: SHORT_RETENTION,
         topics: vec![(TOPIC, topic)],
@@ -26,6 +27,11 @@ fn setup(topic: Value) -> Setup {
         transactor_count: 0,
         backfills: false,
     }
+}
+
+/// The team passes no option, and its topic keeps every record.
+fn with_defaults() -> Setup {
+    Setup { habit: Habit::Defaults, default_retention: UNLIMITED, ..setup(json!({})) }
 }
 
 fn with_standby(topic: Value) -> Setup {
@@ -40,6 +46,19 @@ fn history(setup: Setup, steps: impl IntoIterator<Item = (Action, Millis)>) -> H
 
 fn retaining(retention: Millis) -> Value {
     json!({"config": {Key::Retention.name(): retention}})
+}
+
+fn deleted_with_its_resource() -> Value {
+    patched(retaining(UNLIMITED), &json!({"deletionPolicy": "Delete"}))
+}
+
+fn undo(accident: Accident, seconds: Millis) -> Action {
+    Action::Undo { accident, after: seconds * SECOND, meanwhile: None }
+}
+
+fn add_reader(user: &'static str) -> Action {
+    let acls = [manifests::read_acl("allow", TOPIC)];
+    Action::Add(Resource::User(user), json!({"authorization": {"type": "simple", "acls": acls}}))
 }
 
 fn tiered() -> Value {
@@ -146,7 +165,7 @@ pub fn erasure_stops_at_empty_folders() -> History {
 pub fn erasure_misses_topic_deleted_before_takeover() -> History {
     let prune = Action::Prune(topic_in(Site::Main));
     let steps = [(prune, 70), (Action::LoseCluster(Site::Main), 1), (RECOVER, 20), (Action::Erase(TOPIC), 1)];
-    history(setup(retaining(UNLIMITED)), steps)
+    history(setup(deleted_with_its_resource()), steps)
 }
 
 pub fn restored_policy_outlives_git() -> History {
@@ -178,10 +197,8 @@ pub fn link_back_offers_no_new_copy() -> History {
 
 pub fn revoked_user_restored() -> History {
     let user = Resource::User("alice");
-    let may_read =
-        json!({"authorization": {"type": "simple", "acls": [manifests::read_acl("allow", TOPIC)]}});
     let steps = [
-        (Action::Add(user.clone(), may_read), 20),
+        (add_reader("alice"), 20),
         (Action::Pin("good"), 1),
         (Action::Prune(user), 3),
         (Action::LoseCluster(Site::Main), 1),
@@ -204,7 +221,7 @@ pub fn restored_user_outlives_its_deletion() -> History {
 pub fn deleted_topic_returns_as_the_drill_had_it() -> History {
     let drill = Action::Drill { point: Pick::Pin("good"), is_exact: true, takes_over: true };
     let steps = [(Action::Pin("good"), 20), (Action::Prune(topic_in(Site::Main)), 20), (drill, 8)];
-    history(setup(retaining(UNLIMITED)), steps)
+    history(setup(deleted_with_its_resource()), steps)
 }
 
 pub fn plan_calls_late_adoption_safe() -> History {
@@ -238,4 +255,61 @@ pub fn read_only_topic_cannot_give_up_records() -> History {
     let tier = Action::Patch(topic_in(Site::Main), json!({"spec": {"config": manifests::tiering()}}));
     let takeover = Action::Drill { point: Pick::Ago(55 * SECOND), is_exact: false, takes_over: true };
     history(with_standby(retaining(SHORT_RETENTION)), [(link, 20), (PROMOTE, 1), (tier, 30), (takeover, 200)])
+}
+
+pub fn topic_change_reverted() -> History {
+    let accidents = [Accident::Prune(topic_in(Site::Main)), Accident::Rename(topic_in(Site::Main))];
+    let steps = accidents.into_iter().flat_map(|it| [0, 5, 60].map(|seconds| (undo(it.clone(), seconds), 1)));
+    history(with_defaults(), steps)
+}
+
+pub fn all_pruned_and_reverted() -> History {
+    let accidents = [0, 5, 60].map(|seconds| (undo(Accident::PruneAll, seconds), 20));
+    history(with_defaults(), [(add_reader("alice"), 20)].into_iter().chain(accidents))
+}
+
+pub fn deleted_topic_loses_last_records() -> History {
+    history(with_defaults(), [(Action::Undelete(TOPIC), 20), (Action::Undelete(TOPIC), 1)])
+}
+
+pub fn user_deleted_without_cluster() -> History {
+    let accident = Accident::Prune(Resource::Cluster(Site::Main));
+    let undo = Action::Undo { accident, after: 60 * SECOND, meanwhile: Some(Resource::User("alice")) };
+    history(with_defaults(), [(add_reader("alice"), 20), (undo, 1)])
+}
+
+pub fn restored_topic_makes_group_skip() -> History {
+    let roll_back = Action::RollBack { topic: TOPIC, point: Pick::Latest };
+    history(with_defaults(), [(Action::Pin("good"), 20), (roll_back, 1)])
+}
+
+pub fn default_restore_splits_transaction() -> History {
+    let setup =
+        Setup { topics: vec![(TOPIC, json!({"partitions": 2}))], transactor_count: 3, ..with_defaults() };
+    history(setup, [(Action::Pin("good"), 8), (Action::LoseCluster(Site::Main), 1), (RECOVER, 1)])
+}
+
+fn with_defaults_and_standby() -> Setup {
+    Setup { themes: [Theme::Links].into(), ..with_defaults() }
+}
+
+pub fn promotion_gives_producer_id_again() -> History {
+    history(with_defaults_and_standby(), [(Action::Link { retention: None }, 20), (PROMOTE, 70)])
+}
+
+pub fn promotion_makes_running_consumer_skip() -> History {
+    let restart = |number| (Action::Patch(Resource::Cluster(Site::Main), manifests::restart(number)), 40);
+    let steps = [restart(1), restart(2), (Action::Link { retention: None }, 20), (PROMOTE, 20)];
+    history(with_defaults_and_standby(), steps)
+}
+
+pub fn failover_splits_transaction() -> History {
+    let topics = vec![(TOPIC, json!({"partitions": 3}))];
+    let steps =
+        [(Action::Link { retention: None }, 20), (Action::Outage(Site::Main), 0), (Action::FailOver, 20)];
+    history(Setup { topics, transactor_count: 3, ..with_defaults_and_standby() }, steps)
+}
+
+pub fn claims_deleted_then_restart() -> History {
+    history(with_defaults(), [(Action::DeletePvcs { restarts: true }, 70)])
 }

@@ -40,6 +40,7 @@ impl Team {
         }
         self.audit_access().await;
         self.audit_bucket();
+        self.audit_pvcs();
         self.ledger().end_doubts_before(began);
 
         self.count("audits");
@@ -77,6 +78,10 @@ impl Team {
             topic.is_protected = was_protected && self.protects(site);
         }
         view.has_protection = was_protected && self.protects(site);
+        view.has_backup = site == Site::Main
+            && self.has_current_backup
+            && self.cluster_has(site, "BackupReady")
+            && !self.has_faults();
         self.read_manifests();
         self.ledger().judge(site, &view);
 
@@ -172,6 +177,17 @@ impl Team {
             self.passwords.retain(|(_, known)| *known != password);
             self.passwords.push((user, password));
         }
+        for (user, password) in self.passwords.iter().rev().take(PASSWORD_COUNT_MAX) {
+            let is_in_git = self
+                .git
+                .manifests
+                .values()
+                .any(|it| it["kind"] == USER.name && manifests::user_of(it) == user);
+            if !is_in_git && !declared.contains_key(user) {
+                self.ledger().remove_password(user, password);
+            }
+        }
+
         // During a rolling restart the brokers may differ in whether they enforce ACLs.
         let client = self.client(Site::Main).filter(|_| self.cluster_has(Site::Main, "Ready"))?;
 

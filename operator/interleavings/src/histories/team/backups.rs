@@ -19,7 +19,7 @@ const RESTORE_TIME_MAX: Millis = 150 * SECOND;
 /// Long enough for retention to have checked a restored topic.
 pub(super) const RETENTION_CHECK_TIME: Millis = 8 * SECOND;
 /// A point that a step chooses is kept for at least this long, so that it does not expire during the step.
-const CHOSEN_POINT_LIFE: Millis = 45 * SECOND;
+pub(super) const CHOSEN_POINT_LIFE: Millis = 45 * SECOND;
 /// The refusals of a restore that the manual lists, and that say nothing about the backup.
 const EXPECTED_REFUSALS: [&str; 4] =
     ["TopicExists", "GroupNotEmpty", "PolicyViolation", "RecoveryPointSuperseded"];
@@ -105,19 +105,45 @@ impl Team {
         let mut request = self.restore_request(source, &topic, &choice)?;
         request.configs.extend(retention.map(|ms| (Key::Retention.name().to_owned(), ms.to_string())));
         self.name_count += 1;
-        self.dry_run(&client, &request).await?;
+        self.restore_by_command(&client, &request, choice).await
+    }
 
-        self.say_ottla(Site::Main, &restore_command(&request));
-        self.ledger().request_topic_restore(self.now(), &topic, choice);
-        if let Err(refusal) = self.note_response(client.restore_topic(&request).await)? {
-            self.judge_refusal(&request, &refusal.reason, &refusal.message);
+    /// Follows the README's example. The topic's `KafkaTopic`, if it has one, stays as it is.
+    pub(super) async fn undelete(&mut self, name: &str) -> Option<()> {
+        let topic = TopicAt::new(Site::Main, name);
+        self.backup_client().filter(|_| self.ledger().home(name) == Site::Main)?;
+        self.restore_request(name, &topic, &Choice::Latest)?;
+
+        self.delete_topic(&topic).await?;
+        self.harness.pause(0..5000).await;
+        self.audit().await;
+
+        let client = self.backup_client().filter(|_| !self.ledger().exists(&topic))?;
+        let mut request = self.restore_request(name, &topic, &Choice::Latest)?;
+        request.groups.extend(self.passes_options().then(|| GROUP.to_owned()));
+        self.restore_by_command(&client, &request, Choice::Latest).await
+    }
+
+    async fn restore_by_command(
+        &mut self,
+        client: &Client<SimEnv>,
+        request: &TopicRestore,
+        choice: Choice,
+    ) -> Option<()> {
+        let topic = TopicAt::new(Site::Main, &request.topic);
+        self.dry_run(client, request).await?;
+
+        self.say_ottla(Site::Main, &restore_command(request));
+        self.ledger().request_topic_restore(self.now(), &topic, choice, &request.groups);
+        if let Err(refusal) = self.note_response(client.restore_topic(request).await)? {
+            self.judge_refusal(request, &refusal.reason, &refusal.message);
             return None;
         }
 
         let deadline = self.now().max(self.faults_end) + RESTORE_TIME_MAX;
         loop {
             self.sleep(SECOND).await;
-            let restores = reader::recovery(&client).await.ok().flatten().unwrap_or_default().topic_restores;
+            let restores = reader::recovery(client).await.ok().flatten().unwrap_or_default().topic_restores;
             let state = restores.into_iter().find(|restore| restore.topic == topic.name);
             if state.as_ref().is_some_and(|state| state.is_complete()) {
                 break;
@@ -157,10 +183,11 @@ impl Team {
         request.refuses_superseded = true;
         self.dry_run(&client, &request).await?;
 
-        let fields =
-            json!({"exact": null, "topicId": request.source_id?.to_string(), "groups": request.groups});
+        let topic_id = request.source_id.map(|id| id.to_string());
+        let groups = restores_group.then_some(&request.groups);
+        let fields = json!({"exact": null, "topicId": topic_id, "groups": groups});
         let restore = patched(manifests::restore_field(&choice), &fields);
-        self.ledger().request_topic_restore(self.now(), &topic, choice);
+        self.ledger().request_topic_restore(self.now(), &topic, choice, &request.groups);
         self.commit(self.git.with(manifests::topic(&topic, &json!({"restore": restore})))).await?;
 
         let is_ready = |team: &Self| team.live(&resource).is_some_and(|live| is_true(&live, "Ready"));
@@ -182,18 +209,20 @@ impl Team {
         self.commit(self.git.without(&resource)).await?;
         self.wait_until(POINT_TIME_MAX, |team| !team.has_object_for(&resource)).await;
         self.audit().await;
-        self.restore_in_git(name, pick, /* restores_group */ true).await
+        self.restore_in_git(name, pick, self.passes_options()).await
     }
 
     /// `None` unless a kept point has a topic of this name.
     fn restore_request(&self, source: &str, topic: &TopicAt, choice: &Choice) -> Option<TopicRestore> {
         let source_id = self.ledger().promised_topic(self.now() + CHOSEN_POINT_LIFE, choice, source)?;
         let field = manifests::restore_field(choice);
+        // Ottla asks for the id only if several topics have had the name.
+        let names_id = self.passes_options() || self.ledger().has_had_several_topics_named(source);
 
         Some(TopicRestore {
             topic: topic.name.clone(),
             source: source.to_owned(),
-            source_id: Some(source_id.parse().expect("a topic id")),
+            source_id: names_id.then(|| source_id.parse().expect("a topic id")),
             point: field["point"].as_str().map(str::to_owned),
             until: field["until"].as_str().map(str::to_owned),
             ..TopicRestore::default()

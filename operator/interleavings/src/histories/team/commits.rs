@@ -1,18 +1,18 @@
 //! Git: each commit is first given to the plan, and then applied in any order, with pruning.
 
-use review::{Backup, Class, Plan, Reason};
+use review::{Backup, Class, Plan};
 use serde_json::{Value, json};
 
 use super::Team;
 use crate::api_server::NAMESPACE;
-use crate::call::{CLUSTER, LINK, POD, SECRET, TOPIC, USER, Verb};
+use crate::call::{CLUSTER, POD, SECRET, TOPIC, Verb};
 use crate::histories::finding::{Circumstance, Symptom};
-use crate::histories::ledger::{Key, SECOND, Waiver};
+use crate::histories::ledger::{Key, SECOND};
 use crate::histories::manifests::{self, BUCKET_SECRET, NEW_PASSWORD, Resource, patched};
 use crate::histories::repository::{Id, Repository, id_of};
 use crate::histories::site::{PROTECTED_TOPIC, Site, TOPICS, TopicAt};
 use crate::histories::step::Theme;
-use crate::object::{is_terminating, name, text};
+use crate::object::{is_terminating, name};
 
 impl Team {
     pub(super) async fn first_commit(&mut self) {
@@ -32,7 +32,7 @@ impl Team {
 
         self.outcome.lock().begin_section("The first commit", self.now());
         self.say(format!(
-            "# Throughout, one producer writes to every topic, {} more write in transactions, and the group billing lags.",
+            "# Throughout, two producers write to every topic, {} more write in transactions, and the group billing lags.",
             setup.transactor_count
         ));
         if setup.backfills {
@@ -44,7 +44,7 @@ impl Team {
         self.commit(first).await.unwrap_or_else(|| panic!("the first commit is refused: {refusals:?}"));
 
         if !self.wait_until(120 * SECOND, |team| team.unsettled().is_empty()).await {
-            let message = format!("the first commit: {}", self.describe_unsettled());
+            let message = format!("the first commit: {}", super::settling::describe(&self.unsettled()));
             self.ledger().report(Symptom::Unsettled, message);
         }
         self.audit().await;
@@ -65,7 +65,7 @@ impl Team {
         self.harness.create(SECRET, manifests::BACKUP_KEY_SECRET, json!({"data": {"key": key}}));
     }
 
-    /// Adds a topic or a user. A topic that exists is adopted, with the partitions that it has.
+    /// Adds a topic or a user. A topic that exists keeps the partitions that it has.
     pub(super) async fn add(&mut self, resource: &Resource, spec: &Value) -> Option<()> {
         if self.git.find(resource).is_some() {
             return None;
@@ -76,7 +76,10 @@ impl Team {
             Resource::Topic(topic) => {
                 let mut spec = spec.clone();
                 if self.ledger().exists(topic) {
-                    spec = patched(spec, &json!({"adopt": true, "partitions": null}));
+                    spec = patched(
+                        spec,
+                        &json!({"adopt": self.passes_options().then_some(true), "partitions": null}),
+                    );
                 } else if self.ledger().home(&topic.name) != topic.site {
                     // The link would find a topic in the place of its copy.
                     return None;
@@ -93,12 +96,29 @@ impl Team {
         self.edit(self.git.with(manifest)).await
     }
 
-    /// As the manual says: the new resource names the same object in Kafka, and adopts it.
+    /// Gives a resource another name. If it was `Ready`, it must be so again without a remedy.
     pub(super) async fn rename(&mut self, resource: &Resource) -> Option<()> {
-        let old = name(self.git.find(resource)?);
-        let new = old.strip_prefix("shop-").map_or_else(|| format!("shop-{old}"), str::to_owned);
-        let patch = json!({"metadata": {"name": new}, "spec": {"adopt": true, "restore": null}});
-        self.edit(self.git.patched(resource, &patch)?).await
+        let was_ready = self.ready_in_calm().contains(&id_of(self.git.find(resource)?));
+        self.edit(self.with_renamed(resource)?).await?;
+
+        if was_ready {
+            let renamed = id_of(self.git.find(resource).expect("the resource that was just committed"));
+            self.expect_ready_from_git(&[renamed], "a rename").await;
+        }
+        Some(())
+    }
+
+    /// The next commit, in which a resource of another name declares the same topic or user.
+    pub(super) fn with_renamed(&self, resource: &Resource) -> Option<Repository> {
+        let old = self.git.find(resource)?;
+        let new_name =
+            name(old).strip_prefix("shop-").map_or_else(|| format!("shop-{}", name(old)), str::to_owned);
+
+        let mut new = manifests::renamed(old, &new_name);
+        if self.passes_options() {
+            new = patched(new, &json!({"spec": {"adopt": true, "restore": null}}));
+        }
+        Some(self.git.without(resource).with(new))
     }
 
     /// A commit that a later step may revert.
@@ -115,32 +135,24 @@ impl Team {
             return None;
         }
         let plan = self.git.plan(&next);
-        if plan.changes.iter().any(|change| change.class == Class::Refused)
-            || self.undoes_rename_too_soon(&next)
-        {
+        if plan.changes.iter().any(|change| change.class == Class::Refused) {
             return None;
         }
+        self.merge(next, &plan).await;
+        Some(())
+    }
 
-        self.print_commit(&next, &plan);
-        self.announce(&plan, &next);
-        self.permit_stated_reads(&plan, &next);
+    /// Merges and applies a commit, whatever its plan says.
+    pub(super) async fn merge(&mut self, next: Repository, plan: &Plan) {
+        self.print_commit(&next, plan);
+        self.note_accepted_losses(&self.git, &next, plan);
+        self.note_early_revert(&next);
+        self.permit_stated_reads(plan, &next);
         self.git = next;
         self.revertible = None;
         self.count("commits");
 
         self.sync().await;
-        Some(())
-    }
-
-    /// The manual warns against giving a topic back to a resource that is still being deleted. Kubernetes cannot create
-    /// that again yet, so the operator would see only two deletions.
-    fn undoes_rename_too_soon(&self, next: &Repository) -> bool {
-        next.manifests.iter().filter(|(id, _)| id.0 == TOPIC && !self.git.manifests.contains_key(*id)).any(
-            |((kind, name), manifest)| {
-                let is_renamed = self.git.find(&Resource::Topic(manifests::topic_of(manifest))).is_some();
-                is_renamed && self.harness.get(*kind, name).is_some_and(|live| is_terminating(&live))
-            },
-        )
     }
 
     fn print_commit(&self, next: &Repository, plan: &Plan) {
@@ -163,63 +175,6 @@ impl Team {
                 change.subject,
                 change.message
             ));
-        }
-    }
-
-    /// Tells the ledger which losses a plan announces.
-    fn announce(&self, plan: &Plan, next: &Repository) {
-        let now = self.now();
-        let has_backup =
-            self.has_current_backup && self.cluster_has(Site::Main, "BackupReady") && !self.has_faults();
-        let mut ledger = self.ledger();
-
-        for change in &plan.changes {
-            let is = |reason: Reason| change.reason == reason.name();
-            let kind = [CLUSTER, TOPIC, LINK, USER].into_iter().find(|kind| kind.name == change.kind);
-            let id = (kind.expect("a kind that is in Git"), change.name.clone());
-            let manifest =
-                next.manifests.get(&id).or(self.git.manifests.get(&id)).expect("a resource of the plan");
-
-            if is(Reason::BackupReduced) {
-                ledger.exclude_from_backup(text(&manifest["spec"]["config"][manifests::EXCLUDED_TOPICS]));
-            }
-            if id.0 != TOPIC {
-                continue;
-            }
-
-            let topic = manifests::topic_of(manifest);
-            if is(Reason::TopicDeleted) {
-                ledger.waive(now, &topic, Waiver::Deletion);
-                if has_backup && matches!(change.backup, Some(Backup::Covered { .. })) {
-                    ledger.cover(now, &topic);
-                }
-            } else if is(Reason::TieringDisabled) {
-                ledger.waive(now, &topic, Waiver::Untiering);
-            } else if (change.class == Class::DataLoss && !is(Reason::DurabilityLowered))
-                || (is(Reason::DependsOnLiveState) && change.field != "spec.partitions")
-            {
-                ledger.announce_configs(now, &topic);
-            }
-        }
-    }
-
-    /// Tells the ledger which permissions a commit names, or its plan announces.
-    fn permit_stated_reads(&self, plan: &Plan, next: &Repository) {
-        let main = Resource::Cluster(Site::Main);
-        let Some((old_cluster, new_cluster)) = self.git.find(&main).zip(next.find(&main)) else { return };
-        let is_announced = plan.changes.iter().any(|change| change.class == Class::Access);
-
-        for user in crate::histories::site::PRINCIPALS {
-            let Some(new) = next.find(&Resource::User(user)) else { continue };
-            let old = self.git.find(&Resource::User(user));
-
-            for topic in manifests::readable_topics(new_cluster, new) {
-                let is_named = |user: &Value| manifests::has_acl(user, "allow", &topic);
-                let is_newly_named = is_named(new) && !old.is_some_and(is_named);
-                if is_newly_named || is_announced || !manifests::enforces_acls(old_cluster) {
-                    self.ledger().permit(user, &topic);
-                }
-            }
         }
     }
 
@@ -289,13 +244,13 @@ impl Team {
         }
     }
 
-    /// The manual says that this has the effects of pruning, so the plan of a pruning counts as their announcement.
+    /// Deletes a resource and creates it again. That consents to what a prune and its revert would.
     pub(super) async fn replace(&mut self, resource: &Resource) -> Option<()> {
         let live = self.recreatable(resource)?;
         let (kind, name) = id_of(&live);
         let pruned = self.git.without(resource);
-        self.announce(&self.git.plan(&pruned), &pruned);
-        self.announce(&pruned.plan(&self.git), &self.git);
+        self.note_accepted_losses(&self.git, &pruned, &self.git.plan(&pruned));
+        self.note_accepted_losses(&pruned, &self.git, &pruned.plan(&self.git));
 
         self.say(format!("kubectl replace --force -f {}", file_name(&(kind, name.clone()))));
         self.harness.write(Verb::Delete, kind, &name, json!({}));
@@ -334,17 +289,22 @@ impl Team {
         let live = self.live(resource).filter(|live| !is_terminating(live))?;
 
         if let Resource::Cluster(site) = resource {
-            if self.is_down(*site) || self.is_rebuilding {
+            if self.is_down(*site) || self.is_rebuilding || self.has_terminating_pvcs() {
                 return None;
             }
             if *site == Site::Main {
-                self.ledger().note(Circumstance::ClusterRecreated);
-                self.ledger().note(Circumstance::NewOwner);
-                self.has_current_backup = false;
-                self.backup_began = self.now();
+                self.note_recreation();
             }
         }
         Some(live)
+    }
+
+    /// The main cluster's resource is deleted, and will be created again on its volumes.
+    pub(super) fn note_recreation(&mut self) {
+        self.ledger().note(Circumstance::ClusterRecreated);
+        self.ledger().note(Circumstance::NewOwner);
+        self.has_current_backup = false;
+        self.backup_began = self.now();
     }
 
     /// The topics of the applications that exist in a cluster.

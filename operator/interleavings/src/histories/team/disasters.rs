@@ -1,4 +1,4 @@
-//! Disasters, and the runbooks for them: a lost volume, an outage, and a lost cluster or namespace with its rebuild.
+//! Disasters, and the runbooks for them: an outage, and a lost cluster or namespace with its rebuild.
 
 use std::sync::atomic::Ordering;
 
@@ -7,7 +7,7 @@ use serde_json::json;
 use super::Team;
 use super::drills::CLUSTER_RESTORE_TIME_MAX;
 use crate::api_server::NAMESPACE;
-use crate::call::{CLUSTER, KINDS, LEASE, POD, PVC, Verb};
+use crate::call::{CLUSTER, KINDS, LEASE, PVC};
 use crate::histories::finding::{Circumstance, Symptom};
 use crate::histories::ledger::{Choice, Millis, SECOND};
 use crate::histories::manifests::{self, Resource, patched};
@@ -18,25 +18,6 @@ use crate::object::name;
 const DELETION_TIME_MAX: Millis = 240 * SECOND;
 
 impl Team {
-    /// Follows `docs/operations/replace-a-volume.md`.
-    pub(super) async fn lose_volume(&mut self) -> Option<()> {
-        if self.setup.broker_count == 1 || self.is_down(Site::Main) || !self.cluster_has(Site::Main, "Ready")
-        {
-            return None;
-        }
-
-        let pod = format!("main-nodes-{}", self.harness.draw(0..self.setup.broker_count as u64));
-        self.say(format!("kubectl delete pvc data-{pod} --wait=false\nkubectl delete pod {pod}"));
-        self.harness.write(Verb::Delete, PVC, &format!("data-{pod}"), json!({}));
-        self.harness.write(Verb::Delete, POD, &pod, json!({}));
-        self.count("lost volumes");
-
-        // Until then, a second loss could take the last copy of a record.
-        self.wait_until(60 * SECOND, |team| !team.cluster_has(Site::Main, "Ready")).await;
-        self.wait_until(240 * SECOND, |team| team.cluster_has(Site::Main, "Ready")).await;
-        Some(())
-    }
-
     pub(super) fn begin_outage(&self, site: Site) -> Option<()> {
         self.live(&Resource::Cluster(site)).filter(|_| !self.is_down(site) && !self.is_rebuilding)?;
 
@@ -156,7 +137,10 @@ impl Team {
 
     async fn rebuild(&mut self, pick: Pick, cleans_up: bool) {
         if let Some(choice) = self.choose(pick).filter(|choice| *choice != Choice::Latest) {
-            let restore = patched(manifests::restore_field(&choice), &json!({"takeOver": true}));
+            let mut restore = patched(manifests::restore_field(&choice), &json!({"takeOver": true}));
+            if !self.passes_options() {
+                restore = patched(restore, &json!({"exact": null}));
+            }
             self.set_restore(restore).await;
         }
 

@@ -194,6 +194,7 @@ impl Team {
         self.has_current_backup = false;
         self.ledger().note(Circumstance::NewOwner);
         self.ledger().cancel_erasure();
+        self.ledger().end_uploads(self.now());
         self.count("takeovers");
     }
 }

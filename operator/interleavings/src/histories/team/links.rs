@@ -127,7 +127,7 @@ impl Team {
             .git
             .patched(&Resource::Link, &json!({"spec": {"state": state}}))
             .filter(|it| *it != self.git)?;
-        self.ledger().request_switch(link.target);
+        self.ledger().request_switch(self.now(), link.target);
         self.commit(next).await
     }
 

@@ -3,23 +3,27 @@
 use client::ConfigResource;
 use serde_json::{Value, json};
 
-use super::Team;
+use super::backups::CHOSEN_POINT_LIFE;
 use super::drills::advised_generation;
+use super::{Team, is_true};
 use crate::call::{CLUSTER, LINK, TOPIC, Verb};
 use crate::histories::finding::Circumstance;
-use crate::histories::ledger::{Choice, GROUP, Key, SECOND, Waiver};
+use crate::histories::ledger::{Choice, GROUP, Key, SECOND, STATUS_LAG_MAX, Waiver};
 use crate::histories::manifests::{self, Resource, patched};
 use crate::histories::repository::{Id, id_of};
 use crate::histories::site::{PROTECTED_TOPIC, Site, TopicAt};
 use crate::object::{fields, is_terminating, list, name, readiness, text};
 
 pub(super) const APPROVAL: &str = "ottla.dev/approve-recopy";
+const PROTECTED_BY_POLICY: &str = "is protected by policy";
 const TIERED_AND_COMPACTED: &str = "remote.storage.enable cannot be true for a compacted topic";
 
 /// What a status asks for.
 enum Remedy {
     /// A commit with the first of these merge patches of the resource's `spec` that the plan accepts.
     Commit(Vec<Value>),
+    /// The main cluster's deleted PVCs are replaced with copies, which keep their volumes.
+    KeepVolumes,
     /// The main cluster takes its bucket over, with this generation.
     TakeOver(u32),
     /// The main cluster deletes the tiered records that a drill has removed from the bucket.
@@ -32,6 +36,8 @@ enum Remedy {
     FailOver,
     /// The main cluster's rebuild uses the newest point.
     RestoreLatest,
+    /// A `KafkaTopic` restores its deleted topic, which has this id.
+    RestoreDeleted(String),
     /// A `KafkaTopic` restores the state that it names, although the topic with this id is newer.
     ConfirmRestore(String),
     /// A link may copy topics again.
@@ -79,6 +85,10 @@ impl Team {
         let reason = text(&readiness(resource)["reason"]);
 
         match id_of(resource).0 {
+            CLUSTER if messages.contains("and bind a new PVC to it") => Some(Remedy::KeepVolumes),
+            CLUSTER if messages.contains(PROTECTED_BY_POLICY) => {
+                Site::from_name(name(resource)).map(Remedy::RemovePolicy)
+            }
             CLUSTER if self.has_drill() || self.is_down(Site::Main) => None,
             CLUSTER
                 if self.is_rebuilding
@@ -93,7 +103,7 @@ impl Team {
                     None => self.forfeited_records().map(|_| Remedy::GiveUpRecords),
                 },
             },
-            LINK if messages.contains("change the policy") => {
+            LINK if messages.contains("change the policy") || messages.contains(PROTECTED_BY_POLICY) => {
                 Some(Remedy::RemovePolicy(manifests::site_of(&resource["spec"]["target"])))
             }
             LINK if messages.contains(TIERED_AND_COMPACTED) => {
@@ -136,6 +146,12 @@ impl Team {
             TOPIC if messages.contains("keep remote.storage.enable at true") => {
                 Some(Remedy::KeepTiering(manifests::topic_of(resource).site))
             }
+            TOPIC if messages.contains(PROTECTED_BY_POLICY) => {
+                Some(Remedy::RemovePolicy(manifests::topic_of(resource).site))
+            }
+            TOPIC if reason == "TopicInBackup" && is_true(resource, "Stalled") => {
+                self.remedy_for_deleted(resource, &messages)
+            }
             // The partitions are withdrawn from the former source's manifest.
             TOPIC if messages.contains("add partitions on the cluster that accepts its writes") => {
                 Some(Remedy::Commit(vec![json!({"partitions": null})]))
@@ -153,14 +169,27 @@ impl Team {
                 Some(Remedy::Commit(vec![json!({"restore": null})]))
             }
             TOPIC if reason == "RecoveryPointSuperseded" => {
-                let (_, advice) = messages.split_once("set spec.restore.supersedes to \"")?;
-                let (id, _) = advice.split_once('"')?;
-                Some(Remedy::ConfirmRestore(id.to_owned()))
+                quoted_after(&messages, "set spec.restore.supersedes to ").map(Remedy::ConfirmRestore)
             }
             _ if messages.contains("adopt") => {
                 Some(Remedy::Commit(vec![json!({"adopt": true, "restore": null})]))
             }
             _ => None,
+        }
+    }
+
+    /// The team wants a deleted topic's records back, unless a new topic has its name or its clients have moved.
+    fn remedy_for_deleted(&self, resource: &Value, messages: &str) -> Option<Remedy> {
+        let id = quoted_after(messages, "set spec.replaces to ")?;
+        let topic = manifests::topic_of(resource);
+        let ledger = self.ledger();
+        let promised = ledger.promised_topic(self.now() + CHOSEN_POINT_LIFE, &Choice::Latest, &topic.name);
+
+        if promised.as_ref() == Some(&id) && !ledger.exists(&topic) && ledger.home(&topic.name) == topic.site
+        {
+            Some(Remedy::RestoreDeleted(id))
+        } else {
+            Some(Remedy::Commit(vec![json!({"replaces": id})]))
         }
     }
 
@@ -174,7 +203,7 @@ impl Team {
                 (None, None) => Choice::Latest,
             };
         let promised = self.ledger().promised_topic(self.now(), &choice, &manifests::topic_of(resource).name);
-        promised.is_some_and(|id| restore["topicId"] == id)
+        promised.is_some_and(|id| restore["topicId"].is_null() || restore["topicId"] == id)
     }
 
     async fn apply_remedy(&mut self, resource: &Value, remedy: Remedy) -> Option<()> {
@@ -187,6 +216,13 @@ impl Team {
                     }
                 }
                 None
+            }
+            Remedy::RestoreDeleted(topic_id) => {
+                let groups = self.passes_options().then(|| vec![GROUP.to_owned()]);
+                let topic = manifests::topic_of(resource);
+                let named = groups.as_deref().unwrap_or_default();
+                self.ledger().request_topic_restore(self.now(), &topic, Choice::Latest, named);
+                self.commit_spec(&id, json!({"restore": {"topicId": topic_id, "groups": groups}})).await
             }
             Remedy::ConfirmRestore(newer_id) => {
                 self.ledger().repeat_topic_restore(self.now(), &manifests::topic_of(resource));
@@ -207,6 +243,10 @@ impl Team {
                 }
                 self.wait_until(60 * SECOND, |team| team.cluster_has(Site::Main, "BackupReady")).await;
                 self.is_bucket_taken = false;
+                // The status may be green until the brokers have missed what the drill has deleted.
+                if self.has_forfeited_records {
+                    self.wait_until(STATUS_LAG_MAX, |team| team.forfeited_partition().is_some()).await;
+                }
                 Some(())
             }
             Remedy::DeleteCopy(topic) => {
@@ -216,6 +256,7 @@ impl Team {
                 }
                 self.delete_topic(&topic).await
             }
+            Remedy::KeepVolumes => self.keep_volumes(),
             Remedy::RemovePolicy(site) => self.remove_policy(site).await,
             Remedy::GiveUpRecords => self.give_up_forfeited_records().await,
             Remedy::Untier(topic) => {
@@ -292,7 +333,9 @@ impl Team {
     /// Removes a topic's resource and keeps the topic, so that the operator does not create it again once it is deleted.
     async fn stop_managing(&mut self, topic: &TopicAt) -> Option<()> {
         let resource = Resource::Topic(topic.clone());
-        self.commit(self.git.patched(&resource, &json!({"spec": {"deletionPolicy": "Retain"}}))?).await;
+        if manifests::requests_deletion(self.git.find(&resource)?) {
+            self.commit(self.git.patched(&resource, &json!({"spec": {"deletionPolicy": "Retain"}}))?).await;
+        }
         self.commit(self.git.without(&resource)).await?;
 
         self.wait_until(30 * SECOND, |team| !team.has_object_for(&resource)).await.then_some(())
@@ -306,4 +349,11 @@ pub(super) fn messages(resource: &Value) -> String {
         .chain(list(&resource["status"]["problems"]))
         .map(|it| format!("{}: {}", text(&it["reason"]), text(&it["message"])));
     Vec::from_iter(std::collections::BTreeSet::from_iter(texts)).join("; ")
+}
+
+/// The text in quotes that follows these words in a message.
+fn quoted_after(message: &str, words: &str) -> Option<String> {
+    let (_, rest) = message.split_once(words)?;
+    let (quoted, _) = rest.strip_prefix('"')?.split_once('"')?;
+    Some(quoted.to_owned())
 }

@@ -68,7 +68,7 @@ impl Team {
                 remedy_count += 1;
                 waits_since = self.now();
             } else if self.now() > waits_since + SETTLE_TIME_MAX {
-                let message = self.describe_unsettled();
+                let message = describe(&self.unsettled());
                 self.ledger().report(Symptom::Unsettled, message);
             }
         }
@@ -83,7 +83,7 @@ impl Team {
             }
             "KafkaMirrorLink" => ["Ready", "Promoted", "FailedOver"].iter().any(|it| is_true(resource, it)),
             "KafkaCluster" if name(resource) == Site::Main.name() => {
-                is_true(resource, "Ready") && is_true(resource, "BackupReady")
+                is_true(resource, "Ready") && is_true(resource, "BackupReady") && !self.has_terminating_pvcs()
             }
             _ => is_true(resource, "Ready"),
         };
@@ -95,29 +95,6 @@ impl Team {
         let missing =
             self.git.manifests.iter().filter(|((kind, name), _)| self.harness.get(*kind, name).is_none());
         live.chain(missing.map(|(_, manifest)| Arc::new(manifest.clone()))).collect()
-    }
-
-    pub(super) fn describe_unsettled(&self) -> String {
-        let describe = |resource: &Arc<Value>| {
-            let is_ready = readiness(resource)["status"] == "True";
-            let failing = condition(resource, if is_ready { "BackupReady" } else { "Ready" });
-            let state = if is_terminating(resource) { " (terminating)" } else { "" };
-            let (kind, name) = id_of(resource);
-            let recopy = match resource["status"].get("recopy") {
-                Some(recopy) => format!(", and offers {recopy}"),
-                None if messages(resource).contains("approve a new copy") => {
-                    ", but offers no approval".to_owned()
-                }
-                None => String::new(),
-            };
-            format!(
-                "{} {name}{state} reports {}: {}{recopy}",
-                kind.name,
-                text(&failing["reason"]),
-                text(&failing["message"])
-            )
-        };
-        Vec::from_iter(self.unsettled().iter().map(describe)).join("; ")
     }
 
     /// Rule 5: a topic that is `Ready` accepts a record where its clients are.
@@ -142,7 +119,7 @@ impl Team {
     }
 
     /// Rule 5: a backup that is ready writes a point, and every topic of the pinned points and of the newest
-    /// ones can be restored. That includes a topic whose deletion the plan has called `Covered`.
+    /// ones can be restored. That includes the topics that were deleted.
     async fn restore_from_working_backup(&mut self) -> Option<()> {
         let client = self.client(Site::Main).expect("a cluster that has settled");
         if self.create_point(&client).await.is_none() {
@@ -163,4 +140,28 @@ impl Team {
         }
         Some(())
     }
+}
+
+/// What the statuses of unsettled resources say.
+pub(super) fn describe(resources: &[Arc<Value>]) -> String {
+    let describe = |resource: &Arc<Value>| {
+        let is_ready = readiness(resource)["status"] == "True";
+        let failing = condition(resource, if is_ready { "BackupReady" } else { "Ready" });
+        let state = if is_terminating(resource) { " (terminating)" } else { "" };
+        let (kind, name) = id_of(resource);
+        let recopy = match resource["status"].get("recopy") {
+            Some(recopy) => format!(", and offers {recopy}"),
+            None if messages(resource).contains("approve a new copy") => {
+                ", but offers no approval".to_owned()
+            }
+            None => String::new(),
+        };
+        format!(
+            "{} {name}{state} reports {}: {}{recopy}",
+            kind.name,
+            text(&failing["reason"]),
+            text(&failing["message"])
+        )
+    };
+    Vec::from_iter(resources.iter().map(describe)).join("; ")
 }

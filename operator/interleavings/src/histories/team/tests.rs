@@ -16,6 +16,7 @@ fn with_team(retention: Millis, body: impl AsyncFnOnce(&mut Team) + Send + 'stat
     let run = move || {
         let setup = Setup {
             themes: [].into(),
+            habit: Habit::Manual,
             broker_count: 1,
             default_retention: SHORT_RETENTION,
             topics: vec![(TOPIC, json!({"config": {"retention.ms": retention}}))],
@@ -158,40 +159,58 @@ fn a_copy_that_is_declared_after_its_promotion_keeps_its_configs_without_a_bucke
 }
 
 #[test]
-fn a_reverted_prune_names_the_old_topic_in_the_backup_and_its_advice_restores_that() {
+fn the_revert_of_a_deletion_stalls_until_its_spec_restores_the_topic() {
     with_team(UNLIMITED, async |team| {
         let at = TopicAt::new(Site::Main, TOPIC);
         let resource = Resource::Topic(at.clone());
         let old_id = team.topic()["status"]["topicId"].clone();
-        let before = team.git.clone();
-        team.commit(before.without(&resource)).await.unwrap();
+        let deletes = team.git.patched(&resource, &json!({"spec": {"deletionPolicy": "Delete"}})).unwrap();
+        team.commit(deletes.clone()).await.unwrap();
+        team.commit(deletes.without(&resource)).await.unwrap();
         assert!(team.wait_until(120 * SECOND, |team| !team.has_object_for(&resource)).await);
         team.audit().await;
 
-        team.commit(before).await.unwrap();
+        team.commit(deletes).await.unwrap();
         for _ in 0..2 {
-            let empty = team.await_topic(|topic| is_true(topic, "Ready")).await;
-            let previous = &empty["status"]["previousTopic"];
-            assert!(previous["topicId"] == old_id && previous["point"].is_string(), "{empty}");
-            assert!(condition(&empty, "Ready")["message"].to_string().contains("spec.restore"), "{empty}");
             team.lose_status(&resource).unwrap();
+            let stalled = team.await_topic(|topic| is_true(topic, "Stalled")).await;
+            assert_eq!(condition(&stalled, "Ready")["reason"], "TopicInBackup", "{stalled}");
+            assert_eq!(stalled["status"]["previousTopic"]["topicId"], old_id, "{stalled}");
         }
         team.audit().await;
+        assert!(!team.ledger().exists(&at));
 
-        let advice = json!({"spec": {"restore": {"topicId": old_id}}});
-        team.edit(team.git.patched(&resource, &advice).unwrap()).await.unwrap();
-        let newest = team.choose(Pick::Latest).unwrap();
-        team.ledger().request_topic_restore(team.now(), &at, newest);
-        team.delete_topic(&at).await.unwrap();
+        team.follow_status().await.unwrap();
         let is_restored =
             |topic: &Value| is_true(topic, "Ready") && topic["status"]["restore"]["topicId"] == old_id;
         assert!(team.await_topic(is_restored).await["status"]["previousTopic"].is_null());
+        team.audit().await;
 
         // A resource that knows nothing of the restore does not advise to undo it.
         team.edit(team.git.patched(&resource, &json!({"spec": {"restore": null}})).unwrap()).await.unwrap();
         team.lose_status(&resource).unwrap();
         let restored = team.await_topic(|topic| is_true(topic, "Ready")).await;
         assert!(restored["status"]["previousTopic"].is_null(), "{restored}");
+    });
+}
+
+#[test]
+fn a_resource_that_returns_with_a_shorter_retention_deletes_nothing_without_adopt() {
+    with_team(UNLIMITED, async |team| {
+        let at = TopicAt::new(Site::Main, TOPIC);
+        let resource = Resource::Topic(at.clone());
+        team.commit(team.git.without(&resource)).await.unwrap();
+        assert!(team.wait_until(120 * SECOND, |team| !team.has_object_for(&resource)).await);
+
+        // The manifest is silent about the retention, so the ledger does not accept the cluster's short default.
+        team.commit(team.git.with(crate::histories::manifests::topic(&at, &json!({})))).await.unwrap();
+        let stalled = team.await_topic(|topic| is_true(topic, "Stalled")).await;
+        assert_eq!(condition(&stalled, "Ready")["reason"], "DeletesRecords", "{stalled}");
+        assert_eq!(team.own_configs(Site::Main).await, ["retention.ms"]);
+
+        team.follow_status().await.unwrap();
+        team.await_topic(|topic| is_true(topic, "Ready")).await;
+        assert_eq!(team.own_configs(Site::Main).await, [""; 0]);
     });
 }
 
