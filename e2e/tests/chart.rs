@@ -7,6 +7,12 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+/// The annotations with which Argo CD and Flux keep a CRD that is no longer in Git.
+const NO_PRUNE: [&str; 2] = [
+    "argocd.argoproj.io/sync-options: Prune=false,Delete=false",
+    "kustomize.toolkit.fluxcd.io/prune: disabled",
+];
+
 fn root() -> PathBuf {
     PathBuf::from("..")
 }
@@ -19,7 +25,7 @@ fn ensure_fresh(path: &Path, expected: &str) {
     }
 }
 
-/// The chart installs and upgrades the current CRDs, and keeps them when it is uninstalled.
+/// The chart installs and upgrades the current CRDs, and keeps them when it is uninstalled or pruned.
 #[test]
 fn crds_are_up_to_date() {
     let templates = root().join("charts/ottla/templates");
@@ -30,9 +36,13 @@ fn crds_are_up_to_date() {
         let text = fs::read_to_string(&path).unwrap();
         assert!(!text.contains("{{"), "{name} would be changed by Helm");
 
-        let metadata = "\nmetadata:\n";
-        assert_eq!(text.matches(metadata).count(), 1, "{name} must contain one CRD");
-        let kept = text.replace(metadata, "\nmetadata:\n  annotations:\n    helm.sh/resource-policy: keep\n");
+        for annotation in NO_PRUNE {
+            assert!(text.contains(&format!("\n    {annotation}\n")), "{name} lacks {annotation}");
+        }
+
+        let annotations = "\nmetadata:\n  annotations:\n";
+        assert_eq!(text.matches(annotations).count(), 1, "{name} must contain one CRD");
+        let kept = text.replace(annotations, &format!("{annotations}    helm.sh/resource-policy: keep\n"));
         let template = format!(
             "{{{{- /* Made of crds/{name} by e2e/tests/chart.rs. */}}}}\n{{{{- if include \"ottla.installsCrds\" . }}}}\n{kept}{{{{- end }}}}\n"
         );

@@ -6,6 +6,8 @@ kind: CustomResourceDefinition
 metadata:
   annotations:
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   name: kafkaclusters.ottla.dev
 spec:
   group: ottla.dev
@@ -54,6 +56,17 @@ spec:
           spec:
             description: Desired state of a Kafka cluster.
             properties:
+              adoptionNamespaces:
+                description: |-
+                  Those of `topicNamespaces` that may also adopt topics which they never owned, and so change or delete any topic
+                  that has no `KafkaTopic`. `*` allows it to all of them.
+                items:
+                  maxLength: 63
+                  minLength: 1
+                  type: string
+                maxItems: 100
+                type: array
+                x-kubernetes-list-type: set
               audit:
                 description: |-
                   What the nodes and the schema registry write to the audit log on their standard output. A change triggers a
@@ -3002,8 +3015,9 @@ spec:
                       type: string
                     allowDeletion:
                       description: |-
-                        If false, requests to delete topics or records, or to turn tiered storage off, are refused, and a deleted
-                        `KafkaTopic` keeps its topic. Retention still deletes records. Defaults to true.
+                        If false, requests to delete topics or records are refused, and a deleted `KafkaTopic` keeps its topic. So is every
+                        change of configs or their defaults after which a topic keeps less, unless `config` has a `min` or `oneOf` that
+                        allows the new value. The retention that a topic has still applies. Defaults to true.
                       type: boolean
                     config:
                       description: Limits for the effective values of topic configs, including those from broker defaults.
@@ -4298,6 +4312,37 @@ spec:
                         items:
                           type: string
                         type: array
+                    required:
+                    - count
+                    type: object
+                  retainedTopics:
+                    description: Those of `topics` whose `KafkaTopic` was deleted. A resource in the same namespace takes such a topic back.
+                    properties:
+                      count:
+                        description: How many there are.
+                        minimum: 0
+                        type: integer
+                      largest:
+                        description: The 50 largest.
+                        items:
+                          description: A topic that has outlived its `KafkaTopic`.
+                          properties:
+                            name:
+                              description: Name of the topic in Kafka.
+                              type: string
+                            resource:
+                              description: Name of the deleted `KafkaTopic`, after its namespace and a slash if that is not the cluster's.
+                              type: string
+                            sizeBytes:
+                              description: The size of all its replicas on the brokers' volumes. Absent if a broker did not report its part.
+                              format: int64
+                              type: integer
+                          required:
+                          - name
+                          - resource
+                          type: object
+                        type: array
+                        x-kubernetes-list-type: atomic
                     required:
                     - count
                     type: object

@@ -6,6 +6,8 @@ kind: CustomResourceDefinition
 metadata:
   annotations:
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   name: kafkaexternalclusters.ottla.dev
 spec:
   group: ottla.dev
@@ -56,6 +58,17 @@ spec:
               How to reach an existing Kafka cluster, and what resources may do there. Its Secrets need the label
               `ottla.dev/mirror-credentials: "true"`.
             properties:
+              adoptionNamespaces:
+                description: |-
+                  Those of `topicNamespaces` that may also adopt topics which they never owned, and so change or delete any topic
+                  that has no `KafkaTopic`. `*` allows it to all of them.
+                items:
+                  maxLength: 63
+                  minLength: 1
+                  type: string
+                maxItems: 100
+                type: array
+                x-kubernetes-list-type: set
               allowDeletion:
                 description: What the operator may delete. By default it deletes nothing.
                 items:
@@ -423,9 +436,9 @@ spec:
                 - namespace
                 x-kubernetes-list-type: map
               mode:
-                default: Manage
                 description: |-
-                  Whether the operator writes to the cluster.
+                  Whether the operator writes to the cluster. A new resource must set it, best to `Observe` at first. An existing one
+                  without it is managed.
                   Manage: Resources create what is missing, and change what they have created or adopted.
                   Observe: Resources report their differences, and nothing is written.
                 enum:
@@ -562,8 +575,9 @@ spec:
                       type: string
                     allowDeletion:
                       description: |-
-                        If false, requests to delete topics or records, or to turn tiered storage off, are refused, and a deleted
-                        `KafkaTopic` keeps its topic. Retention still deletes records. Defaults to true.
+                        If false, requests to delete topics or records are refused, and a deleted `KafkaTopic` keeps its topic. So is every
+                        change of configs or their defaults after which a topic keeps less, unless `config` has a `min` or `oneOf` that
+                        allows the new value. The retention that a topic has still applies. Defaults to true.
                       type: boolean
                     config:
                       description: Limits for the effective values of topic configs, including those from broker defaults.
@@ -810,6 +824,15 @@ spec:
               message: "the type aws-iam needs TLS: set tls, if only to {}"
               reason: FieldValueForbidden
               rule: "!has(self.authentication) || self.authentication.type != 'aws-iam' || has(self.tls)"
+            - fieldPath: .mode
+              message: "without a mode the operator would begin to write: keep Observe, or set Manage"
+              reason: FieldValueForbidden
+              rule: has(self.mode) || !has(oldSelf.mode) || oldSelf.mode != 'Observe'
+            - fieldPath: .mode
+              message: "choose a mode: Observe, in which the operator writes nothing and reports the differences, or Manage"
+              optionalOldSelf: true
+              reason: FieldValueForbidden
+              rule: oldSelf.hasValue() || has(self.mode)
           status:
             default: {}
             description: Observed state of a `KafkaExternalCluster`.

@@ -6,6 +6,8 @@ kind: CustomResourceDefinition
 metadata:
   annotations:
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
   name: kafkatopics.ottla.dev
 spec:
   group: ottla.dev
@@ -61,7 +63,8 @@ spec:
                 default: false
                 description: |-
                   If true, the resource adopts an existing Kafka topic of the same name and updates it to match this
-                  spec. With `drift.mode: Observe`, the adopted topic is left unchanged until the spec changes.
+                  spec. With `drift.mode: Observe`, the adopted topic is left unchanged until the spec changes. A topic that
+                  a resource of this namespace has owned needs it only if the spec would delete records.
                 type: boolean
               cluster:
                 description: |-
@@ -87,8 +90,7 @@ spec:
                 type: object
               deletionPolicy:
                 description: |-
-                  What happens to the topic and its records when the `KafkaTopic` is deleted. Defaults to `Delete`. To
-                  manage a retained topic with a new resource, set `adopt: true`.
+                  What happens to the topic and its records when the `KafkaTopic` is deleted. Defaults to `Retain`.
                   Retain: The data is kept, and can be used again if the resource is recreated.
                   Delete: The data is deleted.
                 enum:
@@ -134,6 +136,13 @@ spec:
                 maximum: 100000
                 minimum: 1
                 type: integer
+              replaces:
+                description: |-
+                  The ID of a deleted topic of this name, which a new, empty topic may replace. While the backup has the deleted
+                  topic, the resource stalls with the reason `TopicInBackup` until it has this field or `restore`.
+                maxLength: 40
+                minLength: 1
+                type: string
               replicas:
                 description: |-
                   Replication factor. Defaults to the cluster's `default.replication.factor`, which is 3 in a cluster of
@@ -235,6 +244,10 @@ spec:
               message: "this is an internal topic of Kafka: use another name"
               reason: FieldValueForbidden
               rule: "!has(self.topicName) || !(self.topicName in ['__consumer_offsets', '__transaction_state', '__share_group_state'])"
+            - fieldPath: .replaces
+              message: use the topic ID of 22 characters that the resource's status names
+              reason: FieldValueForbidden
+              rule: "!has(self.replaces) || self.replaces.matches('^[A-Za-z0-9_-]{22}$')"
           status:
             default: {}
             description: Observed state of a `KafkaTopic`.
@@ -243,41 +256,6 @@ spec:
                 description: The last `metadata.generation` that was applied to the topic in Kafka.
                 format: int64
                 type: integer
-              backupBeforeDeletion:
-                description: The recovery point for which the deletion of the topic waits.
-                properties:
-                  after:
-                    description: Set once the brokers have accepted the request. A point fulfils it if its name sorts after this text.
-                    type: string
-                  message:
-                    description: Why there is no point, or what the point lacks.
-                    type: string
-                  point:
-                    description: Name of the point that has fulfilled the request.
-                    type: string
-                  requestTime:
-                    description: Time of the request, in RFC 3339 format.
-                    type: string
-                  state:
-                    description: |-
-                      State of the request.
-                      Pending: The point is not written yet.
-                      Complete: The point has everything that was committed before the request.
-                      Incomplete: The point lacks the last records of unavailable partitions.
-                      Failed: No point was written.
-                    enum:
-                    - Pending
-                    - Complete
-                    - Incomplete
-                    - Failed
-                    type: string
-                  value:
-                    description: Value of the annotation, if that made the request.
-                    type: string
-                required:
-                - requestTime
-                - state
-                type: object
               conditions:
                 description: |-
                   Status conditions. `Ready` is always present, `Reconciling` while a change is in progress, and
@@ -317,6 +295,9 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              creating:
+                description: True while a namespace that may not adopt topics creates this one, until `topicId` is known.
+                type: boolean
               externalCluster:
                 description: The `KafkaExternalCluster` that this status is about. While it is set, `spec.cluster` can be changed.
                 properties:
@@ -357,16 +338,19 @@ spec:
                 format: int32
                 type: integer
               previousTopic:
-                description: The deleted topic that had this name before, for as long as the backup may have it.
+                description: The deleted topic that had this name before, until `spec.restore` or `spec.replaces` deals with it.
                 properties:
                   checkedAt:
                     description: When the backup was last checked, in RFC 3339 format. That is repeated every hour.
                     type: string
+                  lost:
+                    description: True if no backup has any of its records.
+                    type: boolean
                   point:
-                    description: The newest recovery point that has it. Absent if the backup could not be checked.
+                    description: The newest recovery point that has it. Absent if it is lost, or the backup could not be checked.
                     type: string
                   topicId:
-                    description: Its topic ID, for `spec.restore.topicId`.
+                    description: Its topic ID, for `spec.restore.topicId` or `spec.replaces`.
                     type: string
                 required:
                 - topicId

@@ -204,7 +204,14 @@ fn crd(kind: &str, short_name: &str, schema: Value, columns: Value) -> Value {
     json!({
         "apiVersion": "apiextensions.k8s.io/v1",
         "kind": "CustomResourceDefinition",
-        "metadata": {"name": format!("{plural}.{group}")},
+        "metadata": {
+            "name": format!("{plural}.{group}"),
+            // Kubernetes deletes all resources of a kind with its CRD, so no GitOps tool may prune one.
+            "annotations": {
+                "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+                "kustomize.toolkit.fluxcd.io/prune": "disabled",
+            },
+        },
         "spec": {
             "group": group,
             "scope": "Namespaced",
