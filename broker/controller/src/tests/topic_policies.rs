@@ -205,12 +205,14 @@ fn a_default_may_delete_records_only_if_no_protected_topic_inherits_it() {
 
 #[test]
 fn two_harmless_changes_in_one_request_delete_no_records_together() {
-    use wire::alter_configs_request::{AlterConfigsRequest, AlterConfigsResource};
+    use wire::alter_configs_request::{AlterConfigsRequest, AlterConfigsResource, AlterableConfig};
 
-    // Each of these replacements removes the resource's only value.
+    // Each of these replacements removes the resource's retention. Eligible leader replicas need the one default that stays.
+    let isr_min = AlterableConfig { name: "min.insync.replicas".into(), value: Some("1".into()) };
     let topic =
         AlterConfigsResource { resource_type: TOPIC, resource_name: "t".into(), ..Default::default() };
-    let defaults = AlterConfigsResource { resource_type: BROKER, ..Default::default() };
+    let defaults =
+        AlterConfigsResource { resource_type: BROKER, configs: vec![isr_min], ..Default::default() };
 
     for resources in [vec![topic.clone(), defaults.clone()], vec![defaults, topic]] {
         let world = &mut protected();
