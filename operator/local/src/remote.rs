@@ -187,9 +187,9 @@ fn bucket_error(resources: &Resources, data_dir: &DataDir, problem: Option<&Remo
             format!("{waiting}: {}: {}", problem.reason, problem.message)
         }
         Some(problem) if is_new => format!(
-            "this cluster is new and empty, and its bucket belongs to another cluster: to restore that cluster's backup, \
-             set spec.restore to {{ifBackupExists: true}} and name a new --data-dir; to stay empty, use another bucket or \
-             prefix; {}: {}",
+            "this cluster is new and empty, and its bucket belongs to another cluster: to restore that cluster's backup \
+             and take its bucket over, set spec.restore to {{ifBackupExists: true}} and name a new --data-dir; to stay \
+             empty, use another bucket or prefix; {}: {}",
             problem.reason, problem.message
         ),
         Some(problem) => format!(

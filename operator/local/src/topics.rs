@@ -197,10 +197,10 @@ impl TopicsPlan {
         };
         resource.status.inherited_config.clone_from(inherited_keys);
 
-        let claim = facts.state.claim(name, Some(live));
+        let claim = facts.state.claim(topic, Some(live));
         let action = match claim {
             Claim::Former => resource.take_back(live, defaults),
-            Claim::Owner | Claim::Stranger => resource.next(Some(live)),
+            Claim::Owner | Claim::Stranger => resource.next_for_existing(live, defaults),
         };
         let changes = match action {
             TopicAction::Refuse(verdict) => return Err(verdict),

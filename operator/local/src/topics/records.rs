@@ -21,6 +21,9 @@ pub(crate) struct TopicRecord {
     /// Its id, once it has been seen in Kafka.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) topic_id: Option<String>,
+    /// The namespace and name of the resource that declares it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    resource: Option<String>,
     /// Whether it has left the manifest.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_retained: bool,
@@ -32,22 +35,25 @@ pub(crate) struct TopicRecord {
 /// How a declared topic has belonged to earlier manifests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Claim {
-    /// The last manifest has declared it.
+    /// The last manifest has declared it with the same resource.
     Owner,
-    /// It has left the manifest, or has come with a restored cluster, and may be taken back.
+    /// Its resource has left the manifest or was renamed, or it has come with a restored cluster. It may be taken back.
     Former,
     /// No manifest has declared it.
     Stranger,
 }
 
 impl State {
-    /// The claim on the name, or on `live` if that has it.
-    pub(super) fn claim(&self, name: &str, live: Option<&LiveTopic>) -> Claim {
+    /// The claim on the topic's name, or on `live` if that has it.
+    pub(super) fn claim(&self, topic: &Topic, live: Option<&LiveTopic>) -> Claim {
+        let name = topic.resource.topic_name();
         if !self.topics.contains(name) {
             return if self.restore.is_some() { Claim::Former } else { Claim::Stranger };
         }
 
-        let Some(record) = self.topic_records.get(name).filter(|record| record.is_retained) else {
+        let is_renamed =
+            |record: &TopicRecord| record.resource.as_ref().is_some_and(|it| *it != resource_key(topic));
+        let Some(record) = self.topic_records.get(name).filter(|it| it.is_retained || is_renamed(it)) else {
             return Claim::Owner;
         };
         let is_replaced = record.topic_id.as_ref().zip(live).is_some_and(|(id, live)| *id != live.id);
@@ -70,7 +76,7 @@ impl State {
             resource.spec.config.insert(key.clone(), ConfigValue::Text(value.clone()));
         }
 
-        resource.has_finalizer = self.claim(name, live) == Claim::Owner;
+        resource.has_finalizer = self.claim(topic, live) == Claim::Owner;
         if resource.has_finalizer {
             let applied = self.topic_records.get(name).and_then(|record| record.applied_spec.as_ref());
             let is_applied = applied.is_some() && applied == applied_spec(topic).as_ref();
@@ -88,7 +94,8 @@ impl State {
         let names: BTreeSet<String> = self.topics.iter().chain(desired.keys()).cloned().collect();
         let record = |name: &String| {
             let record = self.topic_records.get(name).cloned().unwrap_or_default();
-            (name.clone(), TopicRecord { is_retained: !desired.contains_key(name), ..record })
+            let resource = desired.get(name).map(resource_key);
+            (name.clone(), TopicRecord { is_retained: resource.is_none(), resource, ..record })
         };
         let records = names.iter().map(record).collect();
         (names, records)
@@ -117,6 +124,10 @@ impl State {
         }
         (records.keys().cloned().collect(), records)
     }
+}
+
+fn resource_key(topic: &Topic) -> String {
+    format!("{}/{}", topic.resource.namespace, topic.resource.name)
 }
 
 fn applied_spec(topic: &Topic) -> Option<Value> {

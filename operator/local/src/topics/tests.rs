@@ -134,6 +134,25 @@ fn a_topic_that_returns_to_the_file_is_taken_back_unless_that_deletes_records() 
 }
 
 #[test]
+fn a_renamed_resource_takes_its_topic_back_unless_that_deletes_records() {
+    let state = state_after(&[&desired("")]);
+    let mut renamed = desired("topicName: orders, ");
+    renamed.get_mut(ORDERS).unwrap().resource.name = "new".to_owned();
+    assert!(plan_in(&state, 1, renamed.clone(), &existing(3, &[("retention.ms", "5")])).is_ok());
+
+    let refused = plan_in(&state, 1, renamed, &existing(3, &[("retention.ms", "6")])).unwrap_err();
+    assert!(refused.contains("retention.ms changes from 6 to 5"), "{refused}");
+}
+
+#[test]
+fn a_topic_that_was_created_again_by_hand_keeps_its_records() {
+    let mut state = state_after(&[&desired("")]);
+    state.topic_records.get_mut(ORDERS).unwrap().topic_id = Some("deleted".to_owned());
+    let refused = plan_in(&state, 1, desired(""), &existing(3, &[("retention.ms", "-1")])).unwrap_err();
+    assert!(refused.contains("was created again by a client"), "{refused}");
+}
+
+#[test]
 fn ignored_drift_is_left_alone() {
     let plan = planned(desired("drift: {mode: Ignore}, "), &existing(3, &[("retention.ms", "-1")]));
     assert_eq!(plan.requests, Requests::default());

@@ -486,8 +486,8 @@ reasons! {
     }
 
     "Topics" {
-        /// The resource would [take its topic back](../concepts/topics.md#removing-and-renaming) with a spec that keeps
-        /// fewer records. Put the topic's values into the spec, or set `adopt: true`.
+        /// The resource would [take its topic back](../concepts/topics.md#removing-and-renaming), or take one that was
+        /// created in its place, with a spec that keeps fewer records. Put the topic's values into the spec, or set `adopt: true`.
         DeletesRecords,
         /// The resource is deleted, and its topic or subject [will be shortly](../concepts/topics.md#deleting-topics). A
         /// deleted user has lost its access, and waits a few seconds in case its cluster is pruned with it.

@@ -177,7 +177,8 @@ fn each_tool_honours_only_its_own_annotation() {
     let helm = "{helm.sh/resource-policy: keep}";
 
     for (annotation, owner) in [(flux, Tool::Flux), (argo_cd, Tool::ArgoCd), (helm, Tool::Helm)] {
-        let old = shop().deleting("orders").set("orders", "metadata/annotations", annotation).read(Role::Reviewed);
+        let old =
+            shop().deleting("orders").set("orders", "metadata/annotations", annotation).read(Role::Reviewed);
         let new = shop().without("orders").read(Role::Reviewed);
 
         for tool in [None, Some(Tool::Flux), Some(Tool::ArgoCd), Some(Tool::Helm)] {
@@ -227,7 +228,8 @@ fn a_deleted_application_honours_other_annotations_than_a_prune() {
         ("{argocd.argoproj.io/sync-options: Delete=false}", "safe"),
         ("{helm.sh/resource-policy: keep}", "safe"),
     ] {
-        let old = shop().deleting("orders").set("orders", "metadata/annotations", annotation).read(Role::Reviewed);
+        let old =
+            shop().deleting("orders").set("orders", "metadata/annotations", annotation).read(Role::Reviewed);
         let new = shop().without("orders").read(Role::Reviewed);
         let options = Options { tool: Some(Tool::ArgoCdCascade), ..Options::default() };
         assert_plan(&compare(&old, &new, &Manifests::default(), options), &[class]);

@@ -17,7 +17,10 @@ fn by_default_a_topic_is_kept_and_a_renamed_resource_takes_it_back() {
 
     let renamed = old.set("orders", "metadata/name", "new").set("new", "spec/topicName", "orders");
     old.expect(&renamed, &["safe …is kept"]);
-    old.expect(&renamed.set("new", "spec/config", "null"), &["refused …could delete its records", "unknown …retention.ms", "safe"]);
+    old.expect(
+        &renamed.set("new", "spec/config", "null"),
+        &["refused …could delete its records", "unknown …retention.ms", "safe"],
+    );
 }
 
 #[test]

@@ -67,14 +67,38 @@ impl ManagedTopic {
     ) -> TopicAction {
         match live {
             Some(live) if is_owner_of(inheritance.ownership(self), live) => self.take_back(live, defaults),
-            _ => self.next(live),
+            Some(live) => self.next_for_existing(live, defaults),
+            None => self.next(None),
         }
+    }
+
+    /// [`Self::next`], which keeps the records of a topic that a client has created in place of the resource's own.
+    ///
+    /// Only the configs that this client has set count. A topic that a producer has created has none, and is meant to
+    /// follow the spec.
+    pub fn next_for_existing(&self, live: &LiveTopic, defaults: &DefaultConfigs) -> TopicAction {
+        let action = self.next(Some(live));
+        let is_replaced = self.status.topic_id.as_ref().is_some_and(|id| *id != live.id);
+        let TopicAction::Change(changes, _) = &action else { return action };
+        if !is_replaced || self.spec.adopt {
+            return action;
+        }
+
+        let is_own_config = |change: &&Change| match change {
+            Change::Set { key, .. } | Change::Reset { key, .. } => live.topic.configs.contains_key(key),
+            Change::Grow { .. } | Change::Resize { .. } => false,
+        };
+        let losses = describe_losses(live, changes.iter().filter(is_own_config), defaults);
+        if losses.is_empty() {
+            return action;
+        }
+        self.refuse_losses("was created again by a client and is left unchanged", &losses)
     }
 
     /// [`Self::next`] for a topic that this resource, or another of its namespace, has owned before.
     pub fn take_back(&self, live: &LiveTopic, defaults: &DefaultConfigs) -> TopicAction {
         if self.owns(live) || self.spec.adopt {
-            return self.next(Some(live));
+            return self.next_for_existing(live, defaults);
         }
 
         let mut adopting = self.clone();
@@ -83,19 +107,24 @@ impl ManagedTopic {
             TopicAction::Change(changes, _) => changes,
             refusal => return refusal,
         };
-        let name = self.topic_name();
         let losses = describe_losses(live, &changes, defaults);
         if !losses.is_empty() {
-            let message = format!(
-                "the topic '{name}' is left unchanged, because this spec could delete its records ({}): put the topic's \
-                 values into spec.config, or set spec.adopt to true to apply the spec as it is",
-                losses.join("; ")
-            );
-            return TopicAction::Refuse(Verdict::stalled(Reason::DeletesRecords, message));
+            return self.refuse_losses("is left unchanged", &losses);
         }
 
+        let name = self.topic_name();
         let note = format!("topic '{name}' was kept with its records, and is managed by this resource again");
         TopicAction::Change(changes, Some(ResourceEvent { is_warning: false, reason: Reason::Adopted, note }))
+    }
+
+    fn refuse_losses(&self, predicate: &str, losses: &[String]) -> TopicAction {
+        let message = format!(
+            "the topic '{}' {predicate}, because this spec could delete its records ({}): put the topic's values into \
+             spec.config, or set spec.adopt to true to apply the spec as it is",
+            self.topic_name(),
+            losses.join("; ")
+        );
+        TopicAction::Refuse(Verdict::stalled(Reason::DeletesRecords, message))
     }
 }
 
@@ -105,7 +134,11 @@ fn is_owner_of(ownership: Option<&Ownership>, live: &LiveTopic) -> bool {
 }
 
 /// A clause for each way in which `changes` make the topic keep less.
-fn describe_losses(live: &LiveTopic, changes: &[Change], defaults: &DefaultConfigs) -> Vec<String> {
+fn describe_losses<'a>(
+    live: &LiveTopic,
+    changes: impl IntoIterator<Item = &'a Change>,
+    defaults: &DefaultConfigs,
+) -> Vec<String> {
     let mut after = live.topic.configs.clone();
     for change in changes {
         match change {

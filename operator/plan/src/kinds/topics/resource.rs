@@ -444,8 +444,9 @@ impl ManagedTopic {
     /// The status that reports `verdict`. `live` is the topic, if it was read. `now` is in RFC 3339.
     pub fn status(&self, verdict: &Verdict, live: Option<&LiveTopic>, now: &str) -> KafkaTopicStatus {
         let before = &self.status;
-        let seen = live
-            .filter(|live| self.has_finalizer && (before.external_cluster.is_none() || self.may_own(live)));
+        // With the id of a topic that it has refused, the resource would be its owner at the next reconciliation.
+        let is_owner = self.has_finalizer && verdict.reason != Reason::DeletesRecords;
+        let seen = live.filter(|live| is_owner && (before.external_cluster.is_none() || self.may_own(live)));
 
         let mut conditions = verdict.conditions(&before.conditions, self.generation, now);
         conditions.extend(self.retention_hold_condition(now));

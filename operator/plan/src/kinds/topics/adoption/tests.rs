@@ -102,3 +102,26 @@ fn topic_namespaces_allows_no_adoption_of_what_the_namespace_never_owned() {
         "the operator was killed after it created the topic"
     );
 }
+
+#[test]
+fn a_topic_that_a_client_has_created_again_keeps_the_records_that_its_own_configs_keep() {
+    let owner = |fields: Value| {
+        let mut owner = ManagedTopic { has_finalizer: true, ..resource("kafka", "orders", &fields) };
+        owner.status.topic_id = Some("id".to_owned());
+        owner
+    };
+    let next =
+        |topic: &ManagedTopic, live: &LiveTopic| topic.next_with(Some(live), &defaults(), &owned_by("kafka"));
+    let short = json!({"config": {"retention.ms": "5"}});
+    let by_hand = live("recreated", &json!({"retention.ms": "-1"}));
+
+    assert_eq!(refusal(next(&owner(short.clone()), &live("recreated", &json!({})))), None);
+    assert_eq!(refusal(next(&owner(json!({"adopt": true})), &by_hand)), None);
+
+    let mut topic = owner(short);
+    for _ in 0..2 {
+        let TopicAction::Refuse(verdict) = next(&topic, &by_hand) else { panic!("the spec is applied") };
+        assert_eq!(verdict.reason, Reason::DeletesRecords);
+        topic.status = topic.status(&verdict, Some(&by_hand), "2027-01-01T00:00:00Z");
+    }
+}
