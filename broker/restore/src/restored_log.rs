@@ -87,7 +87,11 @@ impl Timeline {
             // The last leader has replaced the copy of a topic that was compacted at the point already. That copy is the
             // topic's final state, which has the newest value of every key.
             let is_recopied = head.was_compacted && head.end() < live.end() && live.log_start <= head.end();
-            if is_recopied && !is_taken_over && live.end() <= limit && self.as_deleted(topic.id).is_some() {
+            // A log cannot have a gap. The records after it win, because an exact restore still has those before it.
+            let has_gap = head.end() < live.log_start && live.log_start < live.end();
+
+            let is_final_state = !is_taken_over && live.end() <= limit && self.as_deleted(topic.id).is_some();
+            if is_final_state && (is_recopied || has_gap) {
                 head = live.clone();
             }
         }

@@ -53,6 +53,8 @@ struct Sighting {
     point: RecoveryPoint,
     id: Uuid,
     record_count: i64,
+    /// When it had that many.
+    counted_at: TimestampMs,
 }
 
 impl TopicSelection {
@@ -172,7 +174,15 @@ impl TopicSelection {
             return Err(self.not_found(&format!("no recovery point in {} has a", reader.url())));
         }
 
+        // A restore of a deleted topic goes on to its last upload, so its last point would understate it.
         saved.dedup_by_key(|sighting| sighting.id);
+        for sighting in &mut saved {
+            let uploaded = self.unsaved(reader, |deleted| deleted.id == sighting.id).await?.pop();
+            if let Some(Unsaved { topic, record_count }) = uploaded {
+                sighting.record_count = record_count;
+                sighting.counted_at = topic.time.unwrap_or(sighting.counted_at);
+            }
+        }
         Err(self.ambiguous(&unsaved, &saved))
     }
 
@@ -297,11 +307,16 @@ impl Timeline {
 impl Sighting {
     fn new(point: RecoveryPoint, topic: &PointTopic) -> Self {
         let counts = topic.partitions.iter().map(|it| it.end.0 - it.saved().map_or(0, |log| log.start.0));
-        Self { point, id: topic.id, record_count: counts.fold(0, i64::saturating_add) }
+        Self {
+            counted_at: point.time,
+            point,
+            id: topic.id,
+            record_count: counts.fold(0, i64::saturating_add),
+        }
     }
 
     fn description(&self) -> String {
-        format!("{} ({} offsets at {})", self.id, self.record_count, self.point.time.utc_text())
+        format!("{} ({} offsets at {})", self.id, self.record_count, self.counted_at.utc_text())
     }
 }
 

@@ -49,6 +49,30 @@ fn a_restore_right_after_the_deletion_has_all_records_and_the_last_offsets() {
 }
 
 #[test]
+fn the_records_after_a_gap_return_and_an_exact_restore_has_those_before_it() {
+    for (is_exact, offsets) in [(false, 15..20), (true, 0..10)] {
+        with_late_records(async |cluster| {
+            cluster.client.delete_records(&[(partition(), Some(Offset(15)))].into()).await;
+            cluster.delete_topic().await;
+            cluster.restores(&TopicRestore { is_exact, ..newest() }, offsets.clone()).await;
+        });
+    }
+}
+
+#[test]
+fn a_choice_between_topics_counts_their_last_records() {
+    with_late_records(async |cluster| {
+        let id = cluster.delete_topic().await;
+        cluster.create_on(TOPIC, 1).await;
+        cluster.write(0..3).await;
+        cluster.delete_topic().await;
+
+        let message = cluster.refuses(&newest(), "AmbiguousTopic").await;
+        assert!(message.contains(&format!("{id} (20 offsets")), "{message}");
+    });
+}
+
+#[test]
 fn the_log_outlasts_an_outage_a_crash_and_a_new_topic_with_its_name() {
     with_late_records(async |cluster| {
         cluster.bucket.set_mode(DOWN);
