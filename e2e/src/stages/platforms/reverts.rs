@@ -15,8 +15,8 @@ use crate::harness::kubernetes::Version;
 use crate::harness::lab::resources::records;
 use crate::harness::lab::{Lab, text};
 use crate::harness::ottla::Ottla;
-use crate::harness::scenarios::runner;
 use crate::harness::scenarios::secure::entry;
+use crate::harness::scenarios::{self, runner};
 use crate::harness::servers::flux::Flux;
 use crate::harness::tally::Tally;
 use crate::harness::wait::{self, eventually};
@@ -73,7 +73,7 @@ struct Before {
 
 pub fn run(context: &Context) -> Result<Tally> {
     runner::in_lab(context, Version::selected()?, |lab, checks| {
-        lab.install(&[])?;
+        scenarios::installs(lab)?;
         let flux = bootstrap(lab)?;
         let describe = || {
             flux.logs() + &String::from_iter(ACCIDENTS.iter().map(|it| lab.in_namespace(it.name).describe()))
@@ -143,10 +143,17 @@ fn bootstrap(lab: &Lab) -> Result<Flux> {
 }
 
 fn resources() -> [(&'static str, &'static str, Value); 4] {
-    let listener = |name: &str, port: u16, login: &str| json!({"name": name, "port": port, "type": "nodeport", "tls": true, "authentication": {"type": login}});
+    let listener = |name: &str, port: u16, login: &str| {
+        let authentication = json!({"type": login});
+        json!({"name": name, "port": port, "type": "nodeport", "tls": true, "authentication": authentication})
+    };
     let cluster = json!({
         "pools": [{"name": "nodes", "roles": ["broker", "controller"], "replicas": 1, "storage": {"size": "1Gi"}}],
-        "listeners": [listener("scram", 9093, "scram-sha-512"), listener("tls", 9094, "tls")],
+        "listeners": [
+            {"name": "internal", "port": 9092, "type": "internal"},
+            listener("scram", 9093, "scram-sha-512"),
+            listener("tls", 9094, "tls"),
+        ],
     });
     let user = |login: &str| json!({"cluster": "main", "authentication": {"type": login}});
 
@@ -227,7 +234,7 @@ impl Accident {
 
         let login = &before.logins["scram"];
         eventually("a login", || read(lab, "scram", login))?;
-        ottla(lab, "scram", login)?.words("produce orders").input(&(records.join("\n") + "\n")).run()?;
+        ottla(lab, "scram", login, "produce orders")?.input(&(records.join("\n") + "\n")).run()?;
         Ok(before)
     }
 
@@ -263,20 +270,20 @@ impl Accident {
 
 /// All records of the topic, sorted.
 fn read(lab: &Lab, listener: &str, login: &str) -> Result<Vec<String>> {
-    let consume = ottla(lab, listener, login)?
-        .words("consume orders --from-beginning --exit-at-end --request-timeout=5s");
+    let consume =
+        ottla(lab, listener, login, "consume orders --from-beginning --exit-at-end --request-timeout=5s")?;
     let mut records = Vec::from_iter(consume.run()?.stdout.lines().map(str::to_owned));
     records.sort();
     Ok(records)
 }
 
 /// `ottla` with these client properties, at the present address of a listener. A new Service has another node port.
-fn ottla(lab: &Lab, listener: &str, login: &str) -> Result<Ottla> {
+fn ottla(lab: &Lab, listener: &str, login: &str, words: &str) -> Result<Ottla> {
     let cluster = lab.get(CLUSTER)?;
     let mut listeners = cluster["status"]["listeners"].as_array().into_iter().flatten();
     let status = listeners.find(|it| it["name"] == listener).context("the status lacks the listener")?;
 
     let properties = lab.context.scratch("login")?.join("client.properties");
     fs::write(&properties, format!("{login}bootstrap.servers={}\n", text(status, "/bootstrap")))?;
-    Ok(Ottla::new(lab.context)?.command_config(properties))
+    Ok(Ottla::new(lab.context)?.words(words).command_config(properties))
 }

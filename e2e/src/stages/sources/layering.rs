@@ -58,6 +58,8 @@ const DESTRUCTIVE_CALLS: [(&str, &[&str]); 6] = [
             // A Connect worker without a PVC that Kubernetes has already evicted from a lost node.
             "reconciler/src/connects/workers.rs",
             "reconciler/src/links/objects.rs",
+            // The kept Secret of a deleted user, which Kubernetes would otherwise have collected with its resource.
+            "reconciler/src/users/departure.rs",
             // A subject is soft-deleted, so its records stay readable.
             "registrar/src/lib.rs",
         ],
