@@ -201,10 +201,13 @@ fn follows_features(context: &Context) -> Result<()> {
     }
 
     write("transaction.version: 3")?;
+    let refused = process::run("up", &mut up(context, &file, &data)?, LIMIT)?;
+    expect(&refused, ": spec.features: no feature was changed; failed to update transaction.version")?;
+
+    write("")?;
     let up = Up::start(context, &file, &data)?;
-    let output = std::fs::read_to_string(up.log())?;
-    let says = ": spec.features: no feature was changed; failed to update transaction.version";
-    ensure!(output.contains(says) && up.coordinator_feature_levels()? == [2, 1], "level 3: {output}");
+    let levels = up.coordinator_feature_levels()?;
+    ensure!(levels == [2, 1], "a refused start has changed the levels to {levels:?}");
     up.stop(Signal::INT)
 }
 

@@ -29,7 +29,8 @@ pub(super) fn follow_the_file(context: &Context) -> Result<()> {
         let grant =
             format!("userNamespaces: [{{namespace: shop, prefixes: [shop.], maxUsers: {max_users}}}]");
         let text = quickstart(context)?.replace("  pools: ", &format!("  {policies}\n  {grant}\n  pools: "));
-        Ok(fs::write(&file, text + USER)?)
+        // The topic has the brokers' retention.
+        Ok(fs::write(&file, text.replace("retention.ms: 604800000", "segment.ms: 604800000") + USER)?)
     };
     let is_refused = |says: &str| -> Result<()> {
         let output = process::run("up", &mut up(context, &file, &data)?, LIMIT)?;
