@@ -3,8 +3,7 @@
 //! An entry is as narrow as the ledger can make it, because it also hides every other fault with the same symptom in the
 //! same circumstances. The commit that fixes a cause moves its example to [`FIXED`].
 //!
-//! Random seeds have found each of these. The examples were written down from those seeds afterwards, so that they stay
-//! the same when steps are drawn differently.
+//! The examples are written down, so that they stay the same when steps are drawn differently.
 
 mod examples;
 
@@ -46,6 +45,15 @@ pub const OPEN: &[Cause] = &[
         mentions: "",
         ends_history: false,
         example: examples::restored_topic_makes_group_skip,
+    },
+    Cause {
+        name: "point-of-copy-splits-transaction",
+        fault: "a link copies each partition on its own and without markers, so a point of its copies can end within a transaction",
+        symptoms: &[Symptom::HalfTransaction, Symptom::SplitTransaction],
+        circumstances: &[Circumstance::PointOfCopy],
+        mentions: "",
+        ends_history: false,
+        example: examples::point_of_copy_splits_transaction,
     },
     Cause {
         name: "default-restore-splits-transaction",

@@ -310,6 +310,14 @@ pub fn failover_splits_transaction() -> History {
     history(Setup { topics, transactor_count: 3, ..with_defaults_and_standby() }, steps)
 }
 
+pub fn point_of_copy_splits_transaction() -> History {
+    let topics = vec![(TOPIC, json!({"partitions": 2}))];
+    let link = Action::Link { retention: None };
+    let pins = [(Action::Pin("good"), 8), (Action::Pin("before-release"), 1)];
+    let steps = [(link.clone(), 20), (PROMOTE, 8), (link, 20)].into_iter().chain(pins);
+    history(Setup { topics, transactor_count: 3, ..with_defaults_and_standby() }, steps)
+}
+
 pub fn claims_deleted_then_restart() -> History {
     history(with_defaults(), [(Action::DeletePvcs { restarts: true }, 70)])
 }
