@@ -1,7 +1,7 @@
 //! Commits that nobody meant to make, and their reverts. `git revert` alone must undo an accident.
 
 use super::Team;
-use crate::call::{CLUSTER, SECRET, TOPIC, USER};
+use crate::call::{CLUSTER, SECRET, TOPIC};
 use crate::histories::finding::Symptom;
 use crate::histories::ledger::{Millis, SECOND};
 use crate::histories::manifests::{self, Resource};
@@ -35,10 +35,11 @@ impl Team {
         let mut returning = Vec::from_iter(self.ready_in_calm().into_iter().filter(is_changed));
         // Such a topic is deleted on request, and the revert does not say which records it should get back.
         returning.retain(|id| id.0 != TOPIC || !manifests::requests_deletion(&reverted.manifests[id]));
-        let pruned_password = match accident {
-            Accident::Prune(user @ Resource::User(_)) => self.password_of(user),
+        let pruned_user = match accident {
+            Accident::Prune(user @ Resource::User(_)) if !returning.is_empty() => Some(user),
             _ => None,
         };
+        let old_password = pruned_user.and_then(|user| self.password_of(user));
 
         let prunes_main = mistaken.find(&Resource::Cluster(Site::Main)).is_none();
         if prunes_main {
@@ -66,10 +67,8 @@ impl Team {
         self.count("reverted accidents");
 
         let is_back = self.expect_ready_from_git(&returning, "the revert of an accident").await;
-        if let Accident::Prune(user) = accident
-            && is_back
-        {
-            self.check_password_is_new(user, pruned_password.filter(|_| !returning.is_empty()));
+        if is_back && let Some((user, old_password)) = pruned_user.zip(old_password) {
+            self.check_password_is_new(user, &old_password);
         }
         Some(())
     }
@@ -150,15 +149,15 @@ impl Team {
     }
 
     /// Rule 4: a user that was deleted gets a new password, because a revert and the cure for a leak look alike.
-    fn check_password_is_new(&self, user: &Resource, old_password: Option<String>) {
-        if old_password.is_some() && self.password_of(user) == old_password {
+    fn check_password_is_new(&self, user: &Resource, old_password: &str) {
+        if self.password_of(user).as_deref() == Some(old_password) {
             let message = format!("{user:?} was deleted, and has returned with its password");
             self.ledger().report(Symptom::RevokedAccessReturns, message);
         }
     }
 
     fn password_of(&self, user: &Resource) -> Option<String> {
-        let manifest = self.git.find(user).filter(|manifest| manifest["kind"] == USER.name)?;
-        secret_value(&*self.harness.get(SECRET, name(manifest))?, "password")
+        let secret = self.harness.get(SECRET, name(self.git.find(user)?))?;
+        secret_value(&secret, "password")
     }
 }

@@ -83,7 +83,8 @@ impl Team {
             }
             "KafkaMirrorLink" => ["Ready", "Promoted", "FailedOver"].iter().any(|it| is_true(resource, it)),
             "KafkaCluster" if name(resource) == Site::Main.name() => {
-                is_true(resource, "Ready") && is_true(resource, "BackupReady") && !self.has_terminating_pvcs()
+                let needs_remedy = self.has_terminating_pvcs() || self.forfeited_partition().is_some();
+                is_true(resource, "Ready") && is_true(resource, "BackupReady") && !needs_remedy
             }
             _ => is_true(resource, "Ready"),
         };
