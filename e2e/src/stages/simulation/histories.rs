@@ -19,7 +19,7 @@ const LIMIT: Duration = Duration::from_secs(24 * 3600);
 /// The last lines of `--examples` name those that have failed.
 const EXAMPLE_LINES_MAX: usize = 20;
 /// What the seeds must have done at least once. Otherwise a rule of the ledger has had nothing to judge.
-const REQUIRED_COUNTS: [&str; 14] = [
+const REQUIRED_COUNTS: [&str; 19] = [
     "losses judged",
     "records behind the group",
     "logins",
@@ -33,6 +33,11 @@ const REQUIRED_COUNTS: [&str; 14] = [
     "topics that failed over",
     "erasures",
     "remedies",
+    "reverted accidents",
+    "deleted PVCs",
+    "consumers that followed a switch",
+    "removed tombstones",
+    "logins at any moment",
     "settled histories",
 ];
 

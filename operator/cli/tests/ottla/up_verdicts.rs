@@ -60,7 +60,7 @@ fn no_change_is_made_unless_all_are_possible() {
 
     declare(&home, "", &[("KafkaTopic", "orders", "")]);
     let errors = home.errors(UP, 1);
-    assert!(errors.contains("retention.ms changes from -1 to 604800000"), "{errors}");
+    assert!(errors.contains("retention.ms changes from -1 to its default"), "{errors}");
 }
 
 #[test]
