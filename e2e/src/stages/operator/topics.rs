@@ -240,7 +240,10 @@ fn many(managed: &mut ManagedTopics<'_>) -> Result<()> {
     managed.fixture.stop_operator()?;
     let started = Instant::now();
     let manifest = (0..MANY).map(|number| topic(&format!("many-{number}"), "partitions: 1"));
-    managed.apply(&manifest.collect::<String>())?;
+    let file = managed.context.scratch("many")?.join("topics.yaml");
+    std::fs::write(&file, format!("---\n{}", manifest.collect::<String>()))?;
+    // To validate, kubectl can spend seconds of CPU time on the CRDs' schemas for each object.
+    managed.fixture.kubectl(&["create", "--validate=false", "-f", &file.display().to_string()])?;
     println!("  {MANY} topics: applied in {:.1} s", started.elapsed().as_secs_f64());
 
     let started = Instant::now();
