@@ -399,6 +399,10 @@ fn killed(managed: &mut ManagedTopics<'_>) -> Result<()> {
             .iter()
             .flat_map(|before| (TOPICS / 2..TOPICS).map(|number| name(*before, number)))
             .collect();
+        // Every other round deletes only resources that have their topics' IDs.
+        for name in gone.iter().filter(|_| round.is_multiple_of(2)) {
+            managed.wait(name, "Ready")?;
+        }
         let without_id = "jsonpath={range .items[*]}{.metadata.name}={.status.topicId} {end}";
         let listed = managed.fixture.kubectl(&["get", "kafkatopics", "-o", without_id])?;
         let unconfirmed = listed.split_whitespace().filter_map(|entry| entry.strip_suffix('='));
@@ -477,7 +481,7 @@ fn retained(managed: &mut ManagedTopics<'_>) -> Result<()> {
     managed.fixture.kubectl(&["wait", &format!("kafkacluster/{CLUSTER}"), listed, "--timeout=120s"])?;
 
     managed.apply(&topic_with_defaults("renamed", "topicName: kept"))?;
-    managed.wait_stalled("renamed", "DeletesRecords", &["retention.ms changes from -1 to 604800000"])?;
+    managed.wait_stalled("renamed", "DeletesRecords", &["retention.ms changes from -1 to its default"])?;
     managed.apply(&topic_with_defaults("renamed", "topicName: kept, config: {retention.ms: -1}"))?;
     managed.wait("renamed", "Ready")?;
 
