@@ -34,7 +34,7 @@ use crate::watch::{self, FirstLists, Update};
 pub(crate) use batch::{Batch, act_in_kafka, check_cluster, concurrently};
 pub(crate) use kind::{InKafka, Kind, Outcomes};
 pub(crate) use list::list;
-pub(crate) use owners::{AllResources, record_owners, stored_owners};
+pub(crate) use owners::{AllResources, record_owners};
 pub(crate) use prunes::Prunes;
 use queue::WorkQueue;
 pub(crate) use queue::{INTERVAL, Item, Requeue};

@@ -7,7 +7,6 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::{Client, ClientError};
 use env::Env;
 use model::Instant;
 use plan::objects::outage::Outage;
@@ -117,7 +116,7 @@ where
     Object<K>: Owning,
 {
     let ClusterEntry { client: Some(client), grants, cluster_id, .. } = &*all.cluster else { return Ok(()) };
-    let stored = stored_owners(client, Object::<K>::PREFIX).await?;
+    let stored = client.describe_resource_owners(Object::<K>::PREFIX).await?;
     let mut resources: Vec<&Resource<K>> = all.resources.iter().map(Arc::as_ref).collect();
     let unverified = K::unverified(context, &resources).await?;
     resources.retain(|it| !unverified.contains_key(&it.key) && K::denial(&it.object, grants).is_none());
@@ -154,17 +153,6 @@ where
     Ok(())
 }
 
-/// The entries whose keys start with `prefix`. Brokers before 0.4.0 have none.
-pub(crate) async fn stored_owners<E: Env>(
-    client: &Client<E>,
-    prefix: &str,
-) -> Result<BTreeMap<String, String>, ClientError> {
-    match client.describe_resource_owners(prefix).await {
-        Err(ClientError::Unsupported { .. }) => Ok(BTreeMap::new()),
-        stored => stored,
-    }
-}
-
 /// What the resources with these `keys` inherit; `None` if that cannot be read.
 pub(super) async fn inheritance<E: Env, R: Owning>(
     cluster: Option<&ClusterEntry<E>>,
@@ -184,7 +172,7 @@ pub(super) async fn inheritance<E: Env, R: Owning>(
     let client = cluster.client.as_ref()?;
     let read = async {
         check_cluster(client, cluster.cluster_id.as_deref()).await?;
-        stored_owners(client, &prefix).await
+        client.describe_resource_owners(&prefix).await
     };
     let stored = read.await.inspect_err(
         |error| tracing::info!(%error, "failed to read the recorded owners from the brokers; retrying"),

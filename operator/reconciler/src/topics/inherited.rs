@@ -12,7 +12,7 @@ use plan::objects::verdict::Verdict;
 
 use super::Topics;
 use super::kafka::{self, Found};
-use crate::managed::{self, Batch, Requeue, stored_owners};
+use crate::managed::{self, Batch, Requeue};
 
 type Resource = managed::Resource<Topics>;
 type Report = managed::Report<Topics>;
@@ -31,7 +31,7 @@ pub(super) async fn read<E: Env>(batch: &Batch<'_, E>) -> Result<Recorded, Clien
     if batch.cluster.grants.external.is_some() {
         return Ok(Recorded::new());
     }
-    Ok(inherited::parse(&stored_owners(batch.client, inherited::PREFIX).await?))
+    Ok(inherited::parse(&batch.client.describe_resource_owners(inherited::PREFIX).await?))
 }
 
 /// Reads the configs of the topics again that have just stopped being copies. Their link may have set a last config after

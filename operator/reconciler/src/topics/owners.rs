@@ -15,7 +15,7 @@ use plan::rules::recovery::{Ownership, Owning, Recovery, owner_entry, unclaimed_
 use super::Topics;
 use super::kafka::Found;
 use crate::context::Context;
-use crate::managed::{self, Batch, Requeue, stored_owners};
+use crate::managed::{self, Batch, Requeue};
 
 type Resource = managed::Resource<Topics>;
 type Report = managed::Report<Topics>;
@@ -88,7 +88,7 @@ pub(super) async fn forget_deleted<E: Env>(
     }
 
     // The deletions come first, so that a topic's id is in one of the two entries at all times.
-    let deleted = DeletedTopics::new(&stored_owners(client, previous::PREFIX).await?);
+    let deleted = DeletedTopics::new(&client.describe_resource_owners(previous::PREFIX).await?);
     let mut changes = deleted.record(deleted_ids, context.timestamp());
     changes.extend(removals);
     Ok(changes)
@@ -101,7 +101,7 @@ pub(super) async fn retained<'a, E: Env>(
     declared: impl Iterator<Item = &'a ManagedTopic>,
 ) -> Result<RetainedTopics, ClientError> {
     let declared = BTreeSet::from_iter(declared.map(ManagedTopic::topic_name));
-    let stored = stored_owners(client, ManagedTopic::PREFIX).await?;
+    let stored = client.describe_resource_owners(ManagedTopic::PREFIX).await?;
     let mut owners = unclaimed_owners::<ManagedTopic>(&Recovery::default(), &stored, []);
     owners.retain(|key, owner| {
         !declared.contains(topic_name(key)) && has_owned_topic(metadata, topic_name(key), owner)

@@ -16,7 +16,7 @@ use plan::objects::verdict::Verdict;
 
 use super::Topics;
 use super::kafka::Found;
-use crate::managed::{self, Batch, Requeue, publish_event, set_status, stored_owners};
+use crate::managed::{self, Batch, Requeue, publish_event, set_status};
 
 type Resource = managed::Resource<Topics>;
 type Report = managed::Report<Topics>;
@@ -34,7 +34,7 @@ pub(super) async fn reconcile<E: Env>(
     if batch.cluster.grants.external.is_some() {
         return resources;
     }
-    let deleted = match stored_owners(batch.client, previous::PREFIX).await {
+    let deleted = match batch.client.describe_resource_owners(previous::PREFIX).await {
         Ok(stored) => DeletedTopics::new(&stored),
         Err(error) => {
             reports.extend(Report::unreachable(resources, &error));
