@@ -3,13 +3,19 @@
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::{Claims, TokenError, invalid, text};
+use super::{Claims, TokenError, invalid, text, texts};
 use crate::Groups;
 
-/// Ottla's own rules for the claims of a token. The default has none.
+/// The claims in which providers declare a token's type: Keycloak's, a common one, and those of Amazon Cognito, OpenIddict
+/// and ForgeRock.
+const TYPE_CLAIMS: [&str; 5] = ["typ", "token_type", "token_use", "token_usage", "tokenName"];
+/// What they call an ID token, in lower case.
+const ID_TOKEN_TYPES: [&str; 5] = ["id", "id_token", "id-token", "idtoken", "identity_token"];
+
+/// Ottla's own rules for the claims of a token. The default only refuses ID tokens.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClaimRules {
-    /// The type that a token must declare, which tells an access token from an ID token.
+    /// The type that a token must declare. ID tokens are refused unless this is their type.
     pub token_type: Option<String>,
     /// All of these must hold.
     pub required: Vec<RequiredClaim>,
@@ -112,9 +118,16 @@ fn elements(value: &Value) -> &[Value] {
 impl ClaimRules {
     /// Checks the type and the required claims.
     pub(super) fn check(&self, header: &Claims, claims: &Claims) -> Result<(), TokenError> {
-        if let Some(required) = &self.token_type {
+        let required_type = self.token_type.as_deref();
+        if is_id_token(header, claims) {
+            // Login pages pass ID tokens around, and they can have the listener's issuer and audience.
+            if !required_type.is_some_and(is_id_token_type) {
+                return Err(invalid("is an ID token; the client must send an access token"));
+            }
+        } else if let Some(required) = required_type {
             check_type(required, header, claims)?;
         }
+
         self.required.iter().try_for_each(|required| required.check(claims))
     }
 
@@ -139,6 +152,19 @@ impl ClaimRules {
         names.retain(|name| !name.is_empty());
         Groups::from_names(names).map_err(|excess| invalid(format!("has in its claim {path} {excess}")))
     }
+}
+
+/// Whether the token declares itself an ID token. Claims such as `nonce` and `at_hash` prove nothing: the access tokens
+/// of Dex and of older Keycloak releases have them too.
+fn is_id_token(header: &Claims, claims: &Claims) -> bool {
+    let in_claims = TYPE_CLAIMS.iter().flat_map(|name| texts(claims, name));
+    in_claims.chain(text(header, "typ")).any(is_id_token_type)
+}
+
+/// Also recognises a media type such as `application/id_token+jwt`.
+fn is_id_token_type(declared: &str) -> bool {
+    let declared = declared.to_ascii_lowercase();
+    ID_TOKEN_TYPES.contains(&declared.trim_start_matches("application/").trim_end_matches("+jwt"))
 }
 
 /// Keycloak declares the type in the claim `typ`, others in `token_type`, and RFC 9068 in the header.

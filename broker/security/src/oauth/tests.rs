@@ -140,6 +140,36 @@ fn validate_with(rules: &ClaimRules, header_type: &str, changes: &Value) -> Resu
 }
 
 #[test]
+fn an_id_token_is_refused_unless_its_type_is_required() {
+    let requiring = |name: &str| ClaimRules { token_type: Some(name.to_owned()), ..ClaimRules::default() };
+
+    for (header_type, claims) in [
+        ("JWT", json!({"typ": "ID"})),
+        ("JWT", json!({"token_use": "id"})),
+        ("JWT", json!({"token_type": "id_token"})),
+        ("JWT", json!({"token_usage": "identity_token"})),
+        ("JWT", json!({"tokenName": "id_token", "typ": "Bearer"})),
+        ("application/ID_Token+JWT", json!({})),
+    ] {
+        for rules in [ClaimRules::default(), requiring("Bearer"), requiring("JWT")] {
+            let refusal = validate_with(&rules, header_type, &claims).unwrap_err();
+            assert!(refusal.contains("is an ID token"), "{header_type}, {claims}: {refusal}");
+        }
+        assert!(validate_with(&requiring("ID"), header_type, &claims).is_ok(), "{header_type}, {claims}");
+    }
+
+    for (header_type, claims) in [
+        ("JWT", json!({"typ": "Bearer", "nonce": "n"})),
+        ("JWT", json!({"token_use": "access"})),
+        ("JWT", json!({"at_hash": "h"})),
+        ("at+jwt", json!({})),
+    ] {
+        assert!(validate_with(&ClaimRules::default(), header_type, &claims).is_ok(), "{claims}");
+        assert!(validate_with(&requiring("ID"), header_type, &claims).is_err(), "{claims}");
+    }
+}
+
+#[test]
 fn a_required_type_refuses_an_id_token() {
     for (required, header_type, claims, is_accepted) in [
         ("Bearer", "JWT", json!({"typ": "Bearer"}), true),
