@@ -176,10 +176,7 @@ impl Requester {
     /// An IPv4 address that arrives mapped into IPv6 counts as IPv4, as in Java.
     pub fn new(principal: Principal, address: IpAddr) -> Self {
         let address = address.to_canonical();
-        let host = match address {
-            IpAddr::V4(address) => address.to_string(),
-            IpAddr::V6(address) => address.segments().map(|segment| format!("{segment:x}")).join(":"),
-        };
+        let host = crate::acl::Host::Address(address).to_string();
         Self { principal, groups: Groups::default(), address, host, has_token_login: false, token_id: None }
     }
 
@@ -226,7 +223,7 @@ impl Requester {
         self.address
     }
 
-    /// The address as Java prints it (IPv6 is not abbreviated), which is what an ACL's host is compared with.
+    /// The address as Java prints it (IPv6 is not abbreviated).
     pub fn host(&self) -> &str {
         &self.host
     }

@@ -2,10 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::Subnet;
-
 use super::patterns::{Map, Patterns};
-use super::{Acl, Operation, PatternType, Permission, ResourceType, WILDCARD, WILDCARD_PRINCIPAL};
+use super::{Acl, Host, Operation, PatternType, Permission, ResourceType, WILDCARD, WILDCARD_PRINCIPAL};
 use crate::{Principal, Requester};
 
 /// The static configuration of the authorizer.
@@ -75,30 +73,13 @@ struct Rule {
     permission: Permission,
 }
 
-/// The clients that a rule applies to.
-#[derive(Debug, PartialEq)]
-enum Host {
-    Any,
-    Subnet(Subnet),
-    /// Compared as text, so anything but an address in Java's form matches no client.
-    Exact(Box<str>),
-}
-
 impl Rule {
     fn from_acl(acl: &Acl) -> Self {
-        let host = match acl.host.as_str() {
-            WILDCARD => Host::Any,
-            text => text.parse().map_or_else(|_| Host::Exact(text.into()), Host::Subnet),
-        };
-        Self { host, operation: acl.operation, permission: acl.permission }
+        Self { host: Host::parse(&acl.host), operation: acl.operation, permission: acl.permission }
     }
 
     fn is_for(&self, requester: &Requester) -> bool {
-        match &self.host {
-            Host::Any => true,
-            Host::Subnet(subnet) => subnet.contains(requester.address()),
-            Host::Exact(host) => **host == *requester.host(),
-        }
+        self.host.matches(requester.address())
     }
 
     fn names(&self, permission: Permission, operation: Operation) -> bool {

@@ -24,7 +24,7 @@ pub struct Acl {
     pub pattern_type: PatternType,
     /// `type:name`, or [`WILDCARD_PRINCIPAL`].
     pub principal: String,
-    /// An IP address in Java's form, a [`Subnet`], or [`WILDCARD`].
+    /// An IP address, a [`Subnet`], or [`WILDCARD`]. [`Host`](super::Host) compares them.
     pub host: String,
     /// The operation.
     pub operation: Operation,
@@ -118,7 +118,7 @@ pub struct AclFilter {
     pub pattern_type: PatternType,
     /// The principal, compared exactly.
     pub principal: Option<String>,
-    /// The host, compared exactly.
+    /// The host, compared as text.
     pub host: Option<String>,
     /// The operation, compared exactly.
     pub operation: Operation,

@@ -127,7 +127,7 @@ codes! {
 
 impl Operation {
     /// Whether an ALLOW for this operation also allows `requested`. A DENY implies nothing.
-    pub(super) fn implies(self, requested: Operation) -> bool {
+    pub fn implies(self, requested: Operation) -> bool {
         use Operation::{Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
         matches!(
             (self, requested),

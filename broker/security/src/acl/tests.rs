@@ -71,6 +71,45 @@ fn a_subnet_applies_to_its_addresses() {
 }
 
 #[test]
+fn every_spelling_of_an_address_applies_to_it() {
+    let from = |host: &str, permission| Acl { host: host.to_owned(), ..acl(permission, Write, Literal, "t") };
+
+    for (host, client, applies) in [
+        ("2001:db8::1", "2001:db8::1", true),
+        ("2001:db8:0:0:0:0:0:1", "2001:db8::1", true),
+        ("2001:0DB8:0000::0001", "2001:db8::1", true),
+        ("[2001:db8::1]", "2001:db8::1", true),
+        ("::ffff:10.0.0.1", "10.0.0.1", true),
+        ("::ffff:a00:1", "::ffff:10.0.0.1", true),
+        ("10.0.0.1", "::ffff:10.0.0.1", true),
+        ("2001:db8::1", "2001:db8::2", false),
+        ("::10.0.0.1", "10.0.0.1", false),
+        ("localhost", "127.0.0.1", false),
+    ] {
+        let client = Requester::new(Principal::user("alice"), client.parse().unwrap());
+
+        for (acls, expected) in
+            [(vec![from(host, Allow)], applies), (vec![from("*", Allow), from(host, Deny)], !applies)]
+        {
+            let authorizer = authorizer(AuthorizerConfig::default(), &acls);
+            let decision = authorizer.authorize(&client, Write, Topic, "t");
+            assert_eq!(decision == Decision::Allowed, expected, "{acls:?}");
+            assert_eq!(authorizer.authorize_any(&client, Write, Topic), expected, "{acls:?}");
+        }
+    }
+}
+
+#[test]
+fn removing_one_spelling_of_an_address_keeps_the_other() {
+    let from = |host: &str| Acl { host: host.to_owned(), ..acl(Deny, Write, Literal, "t") };
+    let mut authorizer =
+        authorizer(AuthorizerConfig::default(), &[from("10.0.0.1"), from("::ffff:10.0.0.1")]);
+
+    authorizer.remove(&from("10.0.0.1"));
+    assert_eq!(authorizer.authorize(&requester("alice"), Write, Topic, "t"), Decision::DeniedByAcl);
+}
+
+#[test]
 fn a_prefix_of_an_asterisk_is_not_a_wildcard() {
     assert!(!is_allowed(&[acl(Allow, Read, Prefixed, "*")], Read, "t"));
     assert!(is_allowed(&[acl(Allow, Read, Literal, "*")], Read, "t"));
