@@ -34,7 +34,7 @@ const STATIC_VALUES: &str = "ottla:static";
 /// More producer ids than a cluster uses after a point.
 const PRODUCER_ID_JUMP: i64 = 1 << 32;
 
-/// Everything but topics, nodes, features, and the configs of listeners, log directories and reassignments.
+/// Everything but topics, nodes, features, delegation tokens, and the configs of listeners, log directories and reassignments.
 pub fn saved_records(configs: &NodeConfigs<'_>) -> impl Iterator<Item = VersionedRecord> + use<> {
     let image = configs.image;
     let mut saved = MetadataImage::default();
@@ -42,7 +42,6 @@ pub fn saved_records(configs: &NodeConfigs<'_>) -> impl Iterator<Item = Versione
     saved.acls = image.acls.clone();
     saved.scram = image.scram.clone();
     saved.client_quotas = image.client_quotas.clone();
-    saved.delegation_tokens = image.delegation_tokens.clone();
     saved.next_producer_id = image.next_producer_id.max(1);
     saved.last_producer_id_block = (NodeId::NONE, BrokerEpoch(-1));
 
@@ -88,6 +87,8 @@ pub fn restored_record(
             Some(MetadataRecord::ProducerIds(ids))
         }
         MetadataRecord::Config(config) => restored_config(config, configs, &has_topic).map(Into::into),
+        // The points of 0.5.0 have tokens, which may have been revoked since.
+        MetadataRecord::DelegationToken(_) => None,
         record => Some(record),
     }
 }

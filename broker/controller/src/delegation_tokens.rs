@@ -164,6 +164,14 @@ pub fn decide_remove_expired_tokens(context: &Context<'_>, now: TimestampMs) -> 
     Decision { response: records.len(), records }
 }
 
+/// Removes the tokens that a principal owns, and those that it has requested for others, whose HMACs it has seen.
+pub(crate) fn removals_for(image: &MetadataImage, principal: &Principal) -> Vec<VersionedRecord> {
+    let tokens = image.delegation_tokens.iter();
+    let held = tokens
+        .filter(|(_, token)| token.owner == principal.as_str() || token.requester == principal.as_str());
+    held.map(|(id, _)| removal(id)).collect()
+}
+
 /// The tokens that the request selects and that `is_visible` passes, with their HMACs.
 pub fn describe_tokens(
     image: &MetadataImage,

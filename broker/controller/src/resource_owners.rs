@@ -1,6 +1,6 @@
 //! DescribeResourceOwners and AlterResourceOwners: a map in which an operator records what owns each topic, user and
 //! subject. It is metadata so that it outlives the resources, and each recovery point has the owners of its time. Brokers
-//! read it only for [suspensions](crate::suspensions).
+//! read only the [claims of users](security::claims) in it.
 //!
 //! The map also has the config keys that a topic has inherited from a restore or a mirror link. Such an entry is deleted
 //! with its topic.
@@ -8,8 +8,11 @@
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use image::{ConfigResource, MetadataImage};
+use image::{ConfigResource, MetadataImage, Suspendable};
 use model::{ErrorCode, Uuid};
+use security::Principal;
+use security::claims::{Claim, ClaimEnd, Revocation, USER_PREFIX};
+use wire::alter_resource_owners_request::AlteredResourceOwner;
 use wire::describe_resource_owners_response::DescribedResourceOwner;
 use wire::{
     AlterResourceOwnersRequest, AlterResourceOwnersResponse, DescribeResourceOwnersRequest,
@@ -17,7 +20,7 @@ use wire::{
 };
 
 use crate::restore::config_record;
-use crate::{Context, Decision, RESTORING, VersionedRecord, suspensions};
+use crate::{Context, Decision, RESTORING, VersionedRecord, delegation_tokens, suspensions};
 
 const PAGE_COUNT_MAX: usize = 1000;
 const COUNT_MAX: usize = 200_000;
@@ -40,33 +43,34 @@ pub fn describe_resource_owners(
     DescribeResourceOwnersResponse { owners, has_more: found.next().is_some(), ..Default::default() }
 }
 
-/// Sets and deletes entries, all or none.
+/// Sets and deletes entries, all or none, and revokes what the request says of their users.
 pub fn decide_alter_resource_owners(
     context: &Context<'_>,
     request: &AlterResourceOwnersRequest,
 ) -> Decision<AlterResourceOwnersResponse> {
     let all = context.image.config(&ConfigResource::resource_owners());
-    let changes: BTreeMap<&str, Option<&str>> =
-        request.owners.iter().map(|it| (&*it.key, it.owner.as_deref())).collect();
-    let added_count =
-        changes.iter().filter(|(key, owner)| owner.is_some() && !all.contains_key(**key)).count();
-    let is_valid = |(key, owner): (&&str, &Option<&str>)| {
-        key.contains('/') && key.len().max(owner.map_or(0, str::len)) <= TEXT_BYTES_MAX
+    let changes: BTreeMap<&str, &AlteredResourceOwner> =
+        request.owners.iter().map(|it| (&*it.key, it)).collect();
+    let added_count = changes.values().filter(|it| it.owner.is_some() && !all.contains_key(&it.key)).count();
+    let is_valid = |it: &&AlteredResourceOwner| {
+        it.key.contains('/') && it.key.len().max(it.owner.as_ref().map_or(0, String::len)) <= TEXT_BYTES_MAX
     };
+    let revocations =
+        Vec::from_iter(changes.values().filter(|it| it.revocation != Revocation::Nothing.code()));
 
     let message = if context.image.is_restoring() {
         RESTORING.to_owned()
     } else if changes.len() > PAGE_COUNT_MAX || all.len() + added_count > COUNT_MAX {
         format!("a request can change {PAGE_COUNT_MAX} resource owners, and a cluster can have {COUNT_MAX}")
-    } else if !changes.iter().all(is_valid) {
+    } else if !changes.values().all(is_valid) {
         format!("a key must contain '/', and keys and owners can have {TEXT_BYTES_MAX} bytes")
+    } else if revocations.len() > 1
+        || revocations.iter().any(|it| Revocation::from_code(it.revocation).is_none())
+    {
+        "a request can revoke the tokens or the access of one user".to_owned()
     } else {
-        let ends =
-            Vec::from_iter(changes.keys().filter_map(|key| suspensions::end_for_owner(context.image, key)));
-        let changed = changes.into_iter().filter(|(key, owner)| all.get(*key).map(String::as_str) != *owner);
-        let records =
-            changed.map(|(key, owner)| config_record(ConfigResource::resource_owners(), key, owner));
-        return Decision { records: records.chain(ends).collect(), response: Default::default() };
+        let records = changes.values().flat_map(|change| records_of(context.image, change));
+        return Decision { records: records.collect(), response: Default::default() };
     };
 
     let error_code = ErrorCode::InvalidRequest.code();
@@ -75,6 +79,34 @@ pub fn decide_alter_resource_owners(
         error_message: Some(message),
         ..Default::default()
     })
+}
+
+fn records_of(image: &MetadataImage, change: &AlteredResourceOwner) -> Vec<VersionedRecord> {
+    let AlteredResourceOwner { key, owner, revocation } = change;
+    let stored = image.config(&ConfigResource::resource_owners()).get(key).cloned();
+    let entry =
+        (stored != *owner).then(|| config_record(ConfigResource::resource_owners(), key, owner.as_deref()));
+    let Some(user) = key.strip_prefix(USER_PREFIX) else { return Vec::from_iter(entry) };
+
+    let mut records = Vec::new();
+    let claim = owner.as_deref().and_then(Claim::parse).unwrap_or_default();
+    let revocation = Revocation::from_code(*revocation).expect("the request is validated");
+    if revocation == Revocation::Access {
+        // The operator reads from a broker, which may not know yet that the user was deleted or released.
+        let stored = stored.as_deref().and_then(Claim::parse);
+        if stored.is_none_or(|claim| claim.end == Some(ClaimEnd::Released)) {
+            return records;
+        }
+        records.extend(suspensions::suspend(image, user, &claim));
+    } else if claim.end.is_none() {
+        records.extend(suspensions::end(image, Suspendable::Certificates(user)));
+    }
+
+    if revocation != Revocation::Nothing {
+        records.extend(delegation_tokens::removals_for(image, &Principal::user(user)));
+    }
+    records.extend(entry);
+    records
 }
 
 /// Deletes the entry of a topic that is being deleted, if it has one.

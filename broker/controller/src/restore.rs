@@ -165,7 +165,7 @@ fn is_new(image: &MetadataImage, record: &MetadataRecord) -> Result<bool, ApiErr
             !image.scram.contains_key(&(it.mechanism, it.name.clone()))
         }
         MetadataRecord::ProducerIds(it) => it.next_producer_id > image.next_producer_id,
-        MetadataRecord::ClientQuota(_) | MetadataRecord::DelegationToken(_) => true,
+        MetadataRecord::ClientQuota(_) => true,
         _ => {
             return Err(ApiError::new(ErrorCode::InvalidRequest, "a record of this type cannot be restored"));
         }

@@ -4,6 +4,7 @@
 mod alter_configs;
 mod alter_partition;
 mod backup;
+mod claims;
 mod delegation_tokens;
 mod directories;
 mod eligible_leaders;

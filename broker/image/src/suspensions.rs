@@ -1,4 +1,4 @@
-//! The logins and ALLOW ACLs that a restore has brought back, and that are not in force until a request states them again.
+//! The logins and ALLOW ACLs that no resource has claimed, and that are not in force until a request states them again.
 //!
 //! Each stays in the metadata, and has a mark in the configs of a name that no topic can have.
 

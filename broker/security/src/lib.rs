@@ -6,6 +6,7 @@ pub mod acl;
 pub mod audit;
 pub mod aws;
 pub mod certificate;
+pub mod claims;
 pub mod delegation;
 pub mod jaas;
 pub mod kerberos;

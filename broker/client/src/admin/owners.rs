@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use env::Env;
+use security::claims::Revocation;
 use wire::alter_resource_owners_request::AlteredResourceOwner;
 use wire::{
     AlterResourceOwnersRequest, AlterResourceOwnersResponse, DescribeResourceOwnersRequest,
@@ -46,20 +47,39 @@ impl<E: Env> Client<E> {
         changes: &[(String, Option<String>)],
     ) -> Result<(), ClientError> {
         for chunk in changes.chunks(CHANGE_COUNT_MAX) {
-            let build = |_| AlterResourceOwnersRequest {
-                owners: chunk
-                    .iter()
-                    .cloned()
-                    .map(|(key, owner)| AlteredResourceOwner { key, owner })
-                    .collect(),
-            };
-            let check = |it: &AlterResourceOwnersResponse| {
-                ClientError::check(subject, it.error_code, it.error_message.as_deref())
-            };
-            self.call(Route::Controller, i16::MAX, build, check).await?;
+            self.send_owners(chunk.iter().map(altered).collect()).await?;
         }
         Ok(())
     }
+
+    /// Changes the owner of a user, revokes something of that user and makes the `other` changes, all or none.
+    ///
+    /// # Errors
+    /// [`ClientError::Unsupported`] if there is something to revoke, and the brokers are older than 0.6.0.
+    pub async fn alter_user_owner(
+        &self,
+        change: &(String, Option<String>),
+        revocation: Revocation,
+        other: &[(String, Option<String>)],
+    ) -> Result<(), ClientError> {
+        let user = AlteredResourceOwner { revocation: revocation.code(), ..altered(change) };
+        self.send_owners(other.iter().map(altered).chain([user]).collect()).await
+    }
+
+    async fn send_owners(&self, owners: Vec<AlteredResourceOwner>) -> Result<(), ClientError> {
+        let build = |_| AlterResourceOwnersRequest { owners: owners.clone() };
+        let check = |it: &AlterResourceOwnersResponse| {
+            ClientError::check(subject, it.error_code, it.error_message.as_deref())
+        };
+
+        // During an upgrade, the broker may forward the request to a controller that knows only version 0.
+        let revokes = owners.iter().any(|owner| owner.revocation != Revocation::Nothing.code());
+        self.call(Route::Controller, if revokes { i16::MAX } else { 0 }, build, check).await.map(drop)
+    }
+}
+
+fn altered((key, owner): &(String, Option<String>)) -> AlteredResourceOwner {
+    AlteredResourceOwner { key: key.clone(), owner: owner.clone(), revocation: Revocation::Nothing.code() }
 }
 
 fn subject() -> String {

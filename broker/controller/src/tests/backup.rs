@@ -185,8 +185,11 @@ fn resource_owners_come_in_pages_and_an_unchanged_one_writes_nothing() {
     for (kind, numbers, record_count) in
         [("topic", 0..1000, 1000), ("topic", 999..1001, 1), ("user", 0..1001, 0), ("user", 0..1, 1)]
     {
-        let owners = numbers
-            .map(|it| AlteredResourceOwner { key: format!("{kind}/{it:04}"), owner: Some("a".into()) });
+        let owners = numbers.map(|it| AlteredResourceOwner {
+            key: format!("{kind}/{it:04}"),
+            owner: Some("a".into()),
+            revocation: 0,
+        });
         let decision = decide_alter_resource_owners(
             &world.context(),
             &AlterResourceOwnersRequest { owners: owners.collect() },
@@ -213,7 +216,7 @@ fn owners_need_no_bucket_and_inherited_configs_are_deleted_with_their_topic() {
     world.append(Decision { records: vec![(topic.into(), 0)], response: () });
 
     let mut record = |key: String| {
-        let owners = vec![AlteredResourceOwner { key, owner: Some("{}".into()) }];
+        let owners = vec![AlteredResourceOwner { key, owner: Some("{}".into()), revocation: 0 }];
         let decision = decide_alter_resource_owners(&world.context(), &AlterResourceOwnersRequest { owners });
         code(world.append(decision).error_code)
     };

@@ -1,5 +1,6 @@
 use model::TimestampMs;
 use security::Principal;
+use security::claims::Revocation;
 use security::delegation::{RENEWER_COUNT_MAX, TOKEN_COUNT_MAX, TOKENS_PER_REQUESTER_MAX, TokenKey};
 use wire::create_delegation_token_request::CreatableRenewers;
 use wire::{CreateDelegationTokenRequest, CreateDelegationTokenResponse};
@@ -123,4 +124,19 @@ fn only_valid_tokens_count_towards_the_limits_and_expired_ones_are_removed_in_ba
     assert_eq!([sweep(DAY), sweep(DAY + 1)], [0, 1000]);
     while sweep(DAY + 1) > 0 {}
     assert_eq!(world.image.delegation_tokens.len(), 1);
+}
+
+#[test]
+fn a_revocation_removes_the_tokens_that_a_user_owns_or_has_requested() {
+    let mut world = World::new();
+    world.create_token("shop", &request("", &[], -1), 0);
+    world.create_token("shop", &request("User:other", &[], -1), 0);
+    world.create_token("admin", &request("User:shop", &[], -1), 0);
+    let kept = world.create_token("other", &request("", &["User:shop"], -1), 0).token_id;
+
+    for (revocation, count) in [(Revocation::Nothing, 4), (Revocation::Tokens, 1)] {
+        world.alter_owner("user/shop", None, revocation);
+        assert_eq!(world.image.delegation_tokens.len(), count);
+    }
+    assert!(world.image.delegation_tokens.contains_key(&kept));
 }

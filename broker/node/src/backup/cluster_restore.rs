@@ -67,7 +67,7 @@ impl<E: Env> Backup<E> {
         if first_phase <= Some(Metadata) {
             self.report(Problem::waiting("creating the topics, users and groups"));
             // The configs come first, so that no log is opened with another cleanup policy.
-            self.restore_records(config, &source).await?;
+            self.restore_records(&source).await?;
             self.restore_topics(&source).await?;
             self.restore_offsets(&source).await?;
             self.store_in(Some(Metadata), &[(BackupKey::RestorePhase, Records.name().to_owned())]).await?;
@@ -95,7 +95,6 @@ impl<E: Env> Backup<E> {
         let is_superseded = self.check_superseded(config, point).await?;
         let ends_at_point = config.is_exact || config.until.is_some();
         log_shortfalls(source);
-        let owned_users = self.owned_users(source).await?;
 
         let mut values = vec![
             (BackupKey::RestoreId, format!("{:016x}", self.node.env.random_u64())),
@@ -109,7 +108,7 @@ impl<E: Env> Backup<E> {
             (BackupKey::RestoreIsConditional, config.is_conditional.to_string()),
             (BackupKey::RestoreTakesOver, config.takes_bucket().to_string()),
             (BackupKey::RestoreIsSuperseded, is_superseded.to_string()),
-            (BackupKey::RestoreWarning, warning(source, config, &owned_users)),
+            (BackupKey::RestoreWarning, warning(source, config)),
         ];
 
         // The delay may have been raised since the point. Damage to a later point must not stop this restore.
@@ -196,11 +195,9 @@ impl<E: Env> Backup<E> {
         self.restore_records_in(source, &source.timeline.base.point, mark).await
     }
 
-    async fn restore_records(&self, config: &RestoreConfig, source: &RestorePlan) -> Result<(), Problem> {
+    async fn restore_records(&self, source: &RestorePlan) -> Result<(), Problem> {
         // First, because a client can log in and fetch before the restore is complete.
-        if config.suspends_users {
-            self.suspend_users(source).await?;
-        }
+        self.suspend_users(source).await?;
 
         let timeline = &source.timeline;
         let unless_mark = |record| Some(record).filter(|record| !controller::is_suspension(record));

@@ -1,6 +1,5 @@
 //! Plans the restore of a new cluster, from its settings and from what it has stored since.
 
-use controller::OwnedUsers;
 use env::Env;
 use image::RestorePhase;
 use restore::{Check, ClusterSelection, Moment, Planner, RestoreEnd, RestorePlan, Scope, Timeline, listed};
@@ -80,7 +79,7 @@ fn selection(config: &RestoreConfig) -> ClusterSelection<'_> {
 }
 
 /// What the restored cluster lacks, or may have too much of; empty if that is nothing.
-pub(super) fn warning(source: &RestorePlan, config: &RestoreConfig, owned_users: &OwnedUsers) -> String {
+pub(super) fn warning(source: &RestorePlan, config: &RestoreConfig) -> String {
     let mut sentences = source.partition_warnings();
     sentences.extend(source.cluster_warnings());
 
@@ -91,19 +90,6 @@ pub(super) fn warning(source: &RestorePlan, config: &RestoreConfig, owned_users:
         sentences.push(format!(
             "the restore's settings left out these topics, which `ottla backups restore` can still bring back: {}",
             listed(&left_out)
-        ));
-    }
-
-    let users = owned_users.names();
-    if !config.suspends_users && !users.is_empty() {
-        tracing::warn!(
-            users = users.join(","),
-            "restoring users that may have been revoked since the recovery point"
-        );
-        sentences.push(format!(
-            "these users belonged to KafkaUser resources, and have their access of the recovery point even if it was revoked \
-             since: {}",
-            listed(&users)
         ));
     }
     sentences.join("; ")

@@ -49,8 +49,6 @@ pub struct RestoreConfig {
     /// `ottla.restore.if.backup.exists`: without a backup the cluster starts empty, and with one it takes the bucket over
     /// once its owner is gone.
     pub is_conditional: bool,
-    /// `ottla.restore.suspend.users`.
-    pub suspends_users: bool,
     /// `ottla.restore.topics`; empty for all.
     pub topics: BTreeSet<String>,
     /// `ottla.restore.exclude.topics`.
@@ -73,7 +71,6 @@ impl RestoreConfig {
             is_exact: false,
             until: None,
             is_conditional: false,
-            suspends_users: false,
             topics: BTreeSet::new(),
             excluded_topics: BTreeSet::new(),
             broker_count: 0,

@@ -27,6 +27,8 @@ pub struct SecurityConfig {
     pub controller_login: Option<Sasl>,
     /// `delegation.token.secret.key`; `None` disables delegation tokens.
     pub token_key: Option<TokenKey>,
+    /// `ottla.cluster.started.ms`: the claims of users must have been confirmed for this start of the cluster.
+    pub started_ms: i64,
     /// `ottla.authentication.timeout.ms`: the time for the TLS handshake and the SASL login together.
     pub authentication_timeout: Duration,
     /// `ottla.max.unauthenticated.connections`, for each listener.
@@ -50,6 +52,7 @@ impl Default for SecurityConfig {
             broker_login: None,
             controller_login: None,
             token_key: None,
+            started_ms: 0,
             authentication_timeout: 30 * second,
             unauthenticated_count_max: 2048,
             unauthenticated_bytes_max: 512 << 10,

@@ -178,17 +178,29 @@ fn identify<E: Env>(call: &Call<E>, request: &DescribeAccessRequest) -> Option<I
             Some(Ok(Identity { groups, ..Principal::parse(principal)?.into() }))
         }
         _ if !groups.is_empty() => None,
-        (None, Some(user), Some(password), None, 0) => Some(by_password(call, user, password)),
+        (None, Some(user), Some(password), None, 0) => {
+            Some(confirmed(call, by_password(call, user, password)))
+        }
         (None, None, None, Some(token), 0) => {
-            (token.len() <= CREDENTIAL_BYTES_MAX).then(|| by_token(call, token))
+            (token.len() <= CREDENTIAL_BYTES_MAX).then(|| confirmed(call, by_token(call, token)))
         }
         (None, None, None, None, 1..=CERTIFICATES_MAX) => {
             let chain: Vec<&[u8]> = certificates.iter().map(|certificate| &certificate.der[..]).collect();
             let bytes: usize = chain.iter().map(|der| der.len()).sum();
-            (bytes <= CREDENTIAL_BYTES_MAX).then(|| by_certificate(call, &chain))
+            (bytes <= CREDENTIAL_BYTES_MAX).then(|| confirmed(call, by_certificate(call, &chain)))
         }
         _ => None,
     }
+}
+
+/// Refuses an identity that a listener would put off, because its claim is not confirmed yet.
+fn confirmed<E: Env>(call: &Call<E>, identified: Identified) -> Identified {
+    let identity = identified?;
+    let started_ms = call.node().config.security.started_ms;
+    for principal in identity.groups.principals().iter().chain([&identity.principal]) {
+        call.credentials().check_claim(principal, started_ms).map_err(|reason| vec![reason])?;
+    }
+    Ok(identity)
 }
 
 /// The broker's listeners with or without SASL. The internal ones come last.
@@ -271,7 +283,8 @@ fn by_certificate<E: Env>(call: &Call<E>, chain: &[&[u8]]) -> Identified {
         let principal = match CertificateIdentity::parse(chain[0]) {
             None => Err("the client certificate cannot be parsed".to_owned()),
             Some(CertificateIdentity { subject, serial })
-                if security.refused_serials.borrow().contains(&serial) =>
+                if security.refused_serials.borrow().contains(&serial)
+                    || call.credentials().is_revoked(&serial) =>
             {
                 Err(format!("the certificate of {subject} is refused by its serial number {serial}"))
             }
@@ -279,7 +292,7 @@ fn by_certificate<E: Env>(call: &Call<E>, chain: &[&[u8]]) -> Identified {
         };
         return principal
             .and_then(|principal| {
-                call.credentials().check_certificate_of(&principal).map(|()| principal.into())
+                call.credentials().check_certificates_of(&principal).map(|()| principal.into())
             })
             .map_err(|reason| vec![format!("{name}: {reason}")].into());
     }

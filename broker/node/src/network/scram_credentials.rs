@@ -1,4 +1,4 @@
-//! The SCRAM credentials and delegation tokens that logins are verified against, and since when each credential has existed.
+//! The SCRAM credentials, delegation tokens and claims that logins are verified against, and since when each credential has existed.
 //!
 //! Controllers log in to each other to elect a leader, so a starting node cannot wait for committed metadata. Until it has
 //! caught up, its credentials are provisional: those of its own snapshot and log, or without any metadata those of
@@ -13,6 +13,8 @@ use imbl::ordmap::DiffItem;
 use model::TimestampMs;
 use parking_lot::Mutex;
 use security::Principal;
+use security::certificate::Serial;
+use security::claims::{self, Claim};
 use security::delegation::{TokenKey, TokenLookup};
 use security::scram::{Credential, ScramMechanism};
 use wire::MetadataRecord;
@@ -25,7 +27,7 @@ type Key = (i8, String);
 #[derive(Default)]
 pub(crate) struct ScramCredentials {
     state: Mutex<State>,
-    /// Counts the images that changed a credential or a token.
+    /// Counts the images that changed a credential, a token, a suspension or an owner.
     version: AtomicU64,
 }
 
@@ -37,8 +39,10 @@ struct State {
     tokens: OrdMap<String, DelegationToken>,
     /// The credentials of the tokens that were used on this node, by mechanism and token id.
     derived: BTreeMap<Key, Credential>,
-    /// The marks of what a restore has suspended.
+    /// The marks of what is suspended.
     suspensions: OrdMap<String, String>,
+    /// The resource owners, which have the [claims] of users and the certificates that were just revoked.
+    owners: OrdMap<String, String>,
     /// Whether `stored` is from committed metadata.
     has_caught_up: bool,
 }
@@ -86,10 +90,17 @@ impl ScramCredentials {
     }
 
     fn replace(&self, state: &mut State, image: &MetadataImage) {
-        let State { stored, created_in, tokens, derived, suspensions, has_caught_up } = state;
-        *suspensions = image.config(&ConfigResource::suspensions());
+        let State { stored, created_in, tokens, derived, suspensions, owners, has_caught_up } = state;
         let version = self.version() + 1;
         let mut has_changed = false;
+        for (kept, resource) in
+            [(suspensions, ConfigResource::suspensions()), (owners, ConfigResource::resource_owners())]
+        {
+            let published = image.config(&resource);
+            has_changed |= kept.diff(&published).next().is_some();
+            *kept = published;
+        }
+
         let in_force = image.credentials_in_force();
         for change in stored.diff(&in_force) {
             has_changed = true;
@@ -124,13 +135,31 @@ impl ScramCredentials {
         self.state.lock().stored.get(&key(mechanism, user)).map(credential)
     }
 
-    /// Fails if a restore has suspended the logins of this principal with a client certificate.
-    pub(crate) fn check_certificate_of(&self, principal: &Principal) -> Result<(), String> {
+    /// Fails if this principal's logins with a client certificate are suspended.
+    pub(crate) fn check_certificates_of(&self, principal: &Principal) -> Result<(), String> {
         if !self.state.lock().suspensions.contains_key(&Suspendable::Certificates(principal.name()).key()) {
             return Ok(());
         }
+        Err(format!("the certificates of {principal} are suspended until a KafkaUser claims it"))
+    }
+
+    /// Whether a certificate is among those that were just revoked.
+    pub(crate) fn is_revoked(&self, serial: &Serial) -> bool {
+        self.state.lock().owners.contains_key(&claims::refused_key(serial))
+    }
+
+    /// Fails if a resource has owned this principal, and may have been deleted before the cluster started at `started_ms`.
+    pub(crate) fn check_claim(&self, principal: &Principal, started_ms: i64) -> Result<(), String> {
+        let Some(name) = principal.account_name() else { return Ok(()) };
+        let entry = self.state.lock().owners.get(&format!("{}{name}", claims::USER_PREFIX)).cloned();
+        let claim = entry.as_deref().and_then(Claim::parse);
+        if !claim.is_some_and(|claim| claim.is_unconfirmed(started_ms)) {
+            return Ok(());
+        }
+
         Err(format!(
-            "the certificates of {principal} are suspended since the restore, until a KafkaUser claims it"
+            "the KafkaUser of {principal} has not been reconciled since the cluster started; the client will retry, and \
+             if this lasts, see that resource's status and the operator's log"
         ))
     }
 

@@ -24,7 +24,6 @@ pub(super) const RESTORE_TAKEOVER: &str = "ottla.restore.takeover";
 pub(super) const RESTORE_EXACT: &str = "ottla.restore.exact";
 pub(super) const RESTORE_UNTIL: &str = "ottla.restore.until";
 pub(super) const RESTORE_IF_EXISTS: &str = "ottla.restore.if.backup.exists";
-pub(super) const RESTORE_SUSPENDS_USERS: &str = "ottla.restore.suspend.users";
 pub(super) const RESTORE_TOPICS: &str = "ottla.restore.topics";
 pub(super) const RESTORE_EXCLUDED: &str = "ottla.restore.exclude.topics";
 pub(super) const RESTORE_BROKERS: &str = "ottla.restore.brokers";
@@ -39,6 +38,7 @@ pub(super) const SUPER_USERS: &str = "super.users";
 pub(super) const ALLOW_WITHOUT_ACLS: &str = "allow.everyone.if.no.acl.found";
 pub(super) const ENFORCE: &str = "ottla.authorizer.enforce";
 pub(super) const INTERNAL_LISTENERS: &str = "ottla.internal.listeners";
+pub(super) const CLUSTER_STARTED: &str = "ottla.cluster.started.ms";
 pub(super) const AUTHENTICATION_TIMEOUT: &str = "ottla.authentication.timeout.ms";
 pub(super) const UNAUTHENTICATED_MAX: &str = "ottla.max.unauthenticated.connections";
 pub(super) const REFUSED_SERIALS: &str = "ottla.ssl.refused.serials.location";
@@ -326,13 +326,6 @@ pub const OWN_KEYS: &[OwnKey] = &[
               the bucket over [once its owner is gone](../backup/how-it-works.md#one-manifest-for-the-first-day-and-for-a-disaster).",
     },
     OwnKey {
-        name: RESTORE_SUSPENDS_USERS,
-        is_per_listener: false,
-        default: "false",
-        doc: "Whether a restore [suspends](../backup/how-it-works.md#users-after-a-restore) the logins and ALLOW ACLs that a \
-              `KafkaUser` owned. The operator's pods set it.",
-    },
-    OwnKey {
         name: RESTORE_TAKEOVER,
         is_per_listener: false,
         default: "false",
@@ -384,6 +377,13 @@ pub const OWN_KEYS: &[OwnKey] = &[
               starts with `Ottla schema registry` gets only the rights of the schema registry.",
     },
     OwnKey {
+        name: CLUSTER_STARTED,
+        is_per_listener: false,
+        default: "0",
+        doc: "When the operator or `ottla up` started the cluster, in milliseconds since 1970. A user that a `KafkaUser` has \
+              owned [logs in](../concepts/users.md#access-needs-a-resource) once its resource is confirmed for this start.",
+    },
+    OwnKey {
         name: AUTHENTICATION_TIMEOUT,
         is_per_listener: false,
         default: "30000",
@@ -426,8 +426,8 @@ pub const OWN_KEYS: &[OwnKey] = &[
         name: TOKEN_TYPE,
         is_per_listener: true,
         default: "",
-        doc: "The type that a token must have in its claim `typ` or `token_type`, or in the `typ` of its header. `Bearer` \
-              refuses Keycloak's ID tokens.",
+        doc: "The type that a token must have in its claim `typ` or `token_type`, or in the `typ` of its header. A token \
+              that declares itself an ID token is refused, unless this is `ID`.",
     },
     OwnKey {
         name: REQUIRED_CLAIMS,

@@ -9,8 +9,8 @@ use node::{RemoteConfig, RestoreConfig};
 use super::entries::Entries;
 use super::keys::{
     BACKUP_AT_SHUTDOWN, OWN_KEYS, REMOTE_DELETE_DELAY, REMOTE_MEMORY, REMOTE_OWNER, REMOTE_TAKEOVER,
-    RESTORE_BROKERS, RESTORE_EXACT, RESTORE_EXCLUDED, RESTORE_IF_EXISTS, RESTORE_POINT,
-    RESTORE_SUSPENDS_USERS, RESTORE_TAKEOVER, RESTORE_TOPICS, RESTORE_UNTIL,
+    RESTORE_BROKERS, RESTORE_EXACT, RESTORE_EXCLUDED, RESTORE_IF_EXISTS, RESTORE_POINT, RESTORE_TAKEOVER,
+    RESTORE_TOPICS, RESTORE_UNTIL,
 };
 use super::{ConfigError, MemoryBudget, Remark};
 
@@ -82,7 +82,6 @@ fn restore(entries: &Entries<'_>) -> Result<Option<RestoreConfig>, ConfigError> 
     let restore = RestoreConfig {
         takes_over: entries.own_boolean(RESTORE_TAKEOVER)?,
         is_conditional,
-        suspends_users: entries.own_boolean(RESTORE_SUSPENDS_USERS)?,
         is_exact: entries.own_boolean(RESTORE_EXACT)?,
         until,
         topics: names(RESTORE_TOPICS),

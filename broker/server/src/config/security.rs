@@ -95,6 +95,7 @@ pub(super) fn read(
         token_key: entries
             .given_text("delegation.token.secret.key")
             .and_then(|key| TokenKey::new(trim_like_java(&key))),
+        started_ms: entries.own_number(own::CLUSTER_STARTED, 0..=i64::MAX.cast_unsigned())?.cast_signed(),
         authentication_timeout: Duration::from_millis(entries.own_positive(own::AUTHENTICATION_TIMEOUT)?),
         unauthenticated_count_max: entries.own_positive(own::UNAUTHENTICATED_MAX)? as usize,
         unauthenticated_bytes_max: usize::try_from(

@@ -22,12 +22,19 @@ impl Json for AlteredResourceOwner {
         let mut object = Map::new();
         object.insert("key".to_owned(), self.key.json(version));
         object.insert("owner".to_owned(), self.owner.json(version));
+        if version == 1 {
+            object.insert("revocation".to_owned(), self.revocation.json(version));
+        }
         Value::Object(object)
     }
 }
 
 impl Sample for AlteredResourceOwner {
     fn sample(random: &mut Random, version: i16) -> Self {
-        Self { key: Sample::sample(random, version), owner: Sample::sample(random, version) }
+        Self {
+            key: Sample::sample(random, version),
+            owner: Sample::sample(random, version),
+            revocation: if version == 1 { Sample::sample(random, version) } else { 0 },
+        }
     }
 }

@@ -135,7 +135,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::CheckBackupPartitions, Some((0, 0)), None),
     (ApiKey::CopyGroupOffsets, Some((0, 0)), None),
     (ApiKey::DescribeResourceOwners, Some((0, 0)), None),
-    (ApiKey::AlterResourceOwners, Some((0, 0)), Some((0, 0))),
+    (ApiKey::AlterResourceOwners, Some((0, 1)), Some((0, 1))),
     (ApiKey::DescribeTraffic, Some((0, 0)), None),
     (ApiKey::ManageBackup, Some((0, 0)), None),
     (ApiKey::RestoreTopic, Some((0, 0)), None),

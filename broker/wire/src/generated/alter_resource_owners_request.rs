@@ -9,7 +9,7 @@ pub struct AlterResourceOwnersRequest {
 
 impl Message for AlterResourceOwnersRequest {
     const NAME: &'static str = "AlterResourceOwnersRequest";
-    const VERSIONS: RangeInclusive<i16> = 0..=0;
+    const VERSIONS: RangeInclusive<i16> = 0..=1;
     const FLEXIBLE: Option<i16> = Some(0);
 
     fn decode(d: &mut Decoder, version: i16) -> Result<Self, DecodeError> {
@@ -39,23 +39,30 @@ impl Request for AlterResourceOwnersRequest {
 pub struct AlteredResourceOwner {
     pub key: String,
     pub owner: Option<String>,
+    pub revocation: i8,
 }
 
 impl AlteredResourceOwner {
-    pub(super) fn decode(d: &mut Decoder, _version: i16) -> Result<Self, DecodeError> {
+    pub(super) fn decode(d: &mut Decoder, version: i16) -> Result<Self, DecodeError> {
         let key = d.string(true)?;
         let owner = d.nullable_string(true)?;
+        let revocation = if version == 1 { d.i8()? } else { 0 };
         d.skip_tagged_fields()?;
-        Ok(Self { key, owner })
+        Ok(Self { key, owner, revocation })
     }
 
-    pub(super) fn encode(&self, e: &mut Encoder, _version: i16) -> Result<(), EncodeError> {
+    pub(super) fn encode(&self, e: &mut Encoder, version: i16) -> Result<(), EncodeError> {
         e.string(&self.key, true)?;
         match &self.owner {
             None => e.null_string(true),
             Some(value) => {
                 e.string(value, true)?;
             }
+        }
+        if version == 1 {
+            e.i8(self.revocation);
+        } else if self.revocation != 0 {
+            return Err(EncodeError::FieldAbsent { field: "AlteredResourceOwner.revocation", version });
         }
         e.no_tagged_fields();
         Ok(())

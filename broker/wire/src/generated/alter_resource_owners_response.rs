@@ -11,7 +11,7 @@ pub struct AlterResourceOwnersResponse {
 
 impl Message for AlterResourceOwnersResponse {
     const NAME: &'static str = "AlterResourceOwnersResponse";
-    const VERSIONS: RangeInclusive<i16> = 0..=0;
+    const VERSIONS: RangeInclusive<i16> = 0..=1;
     const FLEXIBLE: Option<i16> = Some(0);
 
     fn decode(d: &mut Decoder, version: i16) -> Result<Self, DecodeError> {

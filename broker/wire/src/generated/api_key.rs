@@ -101,7 +101,7 @@ crate::api_key::api_keys! {
     20006 CheckBackupPartitions 0..=0 Some(0);
     20007 CopyGroupOffsets 0..=0 Some(0);
     20008 DescribeResourceOwners 0..=0 Some(0);
-    20009 AlterResourceOwners 0..=0 Some(0);
+    20009 AlterResourceOwners 0..=1 Some(0);
     20010 DescribeTraffic 0..=0 Some(0);
     20011 ManageBackup 0..=0 Some(0);
     20012 RestoreTopic 0..=0 Some(0);

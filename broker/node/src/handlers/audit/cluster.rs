@@ -2,6 +2,7 @@
 
 use security::acl::CLUSTER_NAME;
 use security::audit::{Activity, Resource, Value};
+use security::claims::Revocation;
 
 use super::{Change, ChangeRequest, Emit, Facts, Sender, joined, results_by_key, top_level_error_or};
 
@@ -115,6 +116,11 @@ impl ChangeRequest for wire::AlterResourceOwnersRequest {
         let mut owners = Resource::new("resource-owners", CLUSTER_NAME);
         for altered in &self.owners {
             owners.set(&altered.key, Value::Requested(altered.owner.clone()));
+            match Revocation::from_code(altered.revocation) {
+                Some(Revocation::Tokens) => owners.set_fact("revoked-tokens-of", altered.key.clone()),
+                Some(Revocation::Access) => owners.set_fact("suspended", altered.key.clone()),
+                Some(Revocation::Nothing) | None => {}
+            }
         }
         emit(only_change(Activity::Update, owners, response.error_code));
     }

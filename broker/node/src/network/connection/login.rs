@@ -74,6 +74,16 @@ fn defer<E: Env>(server: &SocketServer<E>, security: &ListenerSecurity, frame: B
     Admission::Defer(frame, Box::pin(wait))
 }
 
+/// Puts a login off until the claims of its user and groups are confirmed. A refusal would stop many clients for good.
+fn check_claims<E: Env>(server: &SocketServer<E>, login: &Login) -> Result<(), Interruption> {
+    let started_ms = server.node.config.security.started_ms;
+    let user = Principal::user(&login.user);
+    let mut principals = login.groups.principals().iter().chain([&user]);
+    principals
+        .try_for_each(|principal| server.credentials.check_claim(principal, started_ms))
+        .map_err(|reason| Interruption::Retriable(LoginError { message: reason.clone(), reason }))
+}
+
 impl Session {
     pub(super) fn advance_login<E: Env>(
         &mut self,
@@ -260,6 +270,7 @@ impl Session {
                 Ok((token, None))
             }
             ServerStep::Success(token, login) => {
+                check_claims(server, &login)?;
                 Ok((token, self.start(server, security, exchange.mechanism(), login)?))
             }
             ServerStep::LoginError(failure) => Err(failure.into()),

@@ -43,7 +43,7 @@ pub(super) struct Session {
     pub(super) requester: Arc<Requester>,
     /// `None` on a PLAINTEXT listener.
     pub(super) security: Option<Arc<ListenerSecurity>>,
-    certificate: Option<(Serial, watch::Receiver<BTreeSet<Serial>>)>,
+    certificate: Option<ClientCertificate>,
     /// `None` while no SASL exchange is due.
     pub(super) stage: Option<Stage>,
     pub(super) login: Option<ActiveLogin>,
@@ -53,6 +53,15 @@ pub(super) struct Session {
     pub(super) credentials_version: u64,
     /// Whether the login in progress has waited for signing keys, which it does only once.
     pub(super) has_awaited_keys: bool,
+}
+
+/// The certificate that the client has presented.
+struct ClientCertificate {
+    serial: Serial,
+    /// The serial numbers in the listener's file.
+    refused: watch::Receiver<BTreeSet<Serial>>,
+    /// The version of the credentials at the last check.
+    checked_version: Option<u64>,
 }
 
 /// The latest successful SASL login.
@@ -80,17 +89,17 @@ impl Session {
         let has_sasl = peer.listener.security_protocol.has_sasl();
         let is_internal = security.as_ref().is_some_and(|security| security.is_internal);
         let mut principal = if is_internal { Principal::node() } else { Principal::anonymous() };
-        let mut serial = None;
+        let mut presented = None;
         if let (Some(security), Some(der)) = (&security, certificate) {
             let identity =
                 CertificateIdentity::parse(der).ok_or("the client certificate cannot be parsed")?;
             if !has_sasl {
                 principal = security.principal_of(&identity.subject)?;
-                server.credentials.check_certificate_of(&principal)?;
+                server.credentials.check_claim(&principal, server.node.config.security.started_ms)?;
             }
             let mut refused = security.refused_serials.subscribe();
             refused.mark_changed();
-            serial = Some((identity.serial, refused));
+            presented = Some(ClientCertificate { serial: identity.serial, refused, checked_version: None });
         }
 
         let requester = Arc::new(Requester::new(principal, peer.address.ip()));
@@ -100,13 +109,13 @@ impl Session {
             attempt: LoginAttempt::default(),
             requester,
             security,
-            certificate: serial,
+            certificate: presented,
             stage,
             login: None,
             credentials_version: 0,
             has_awaited_keys: false,
         };
-        session.check_certificate()?;
+        session.check_certificate(server)?;
 
         if session.certificate.is_some() && !has_sasl {
             login_events::record_success(
@@ -133,7 +142,7 @@ impl Session {
     }
 
     pub(super) fn admit<E: Env>(&mut self, server: &SocketServer<E>, frame: Bytes) -> Admission<E> {
-        let checked = self.check_certificate().and_then(|()| self.check_credential(server));
+        let checked = self.check_certificate(server).and_then(|()| self.check_credential(server));
         if let Err(reason) = checked.and_then(|()| self.check_token(server)) {
             return Admission::Close(reason);
         }
@@ -161,16 +170,23 @@ impl Session {
         }
     }
 
-    fn check_certificate(&mut self) -> Result<(), String> {
-        let Some((serial, refused)) = &mut self.certificate else { return Ok(()) };
-        if refused.has_changed().unwrap_or(false) && refused.borrow_and_update().contains(serial) {
-            Err(format!(
-                "the certificate of {} is refused by its serial number {serial}",
-                self.requester.principal()
-            ))
-        } else {
-            Ok(())
+    fn check_certificate<E: Env>(&mut self, server: &SocketServer<E>) -> Result<(), String> {
+        let Some(ClientCertificate { serial, refused, checked_version }) = &mut self.certificate else {
+            return Ok(());
+        };
+        let principal = self.requester.principal();
+        let version = server.credentials.version();
+        let has_new_metadata = checked_version.replace(version) != Some(version);
+
+        let is_listed =
+            refused.has_changed().unwrap_or(false) && refused.borrow_and_update().contains(serial);
+        if is_listed || has_new_metadata && server.credentials.is_revoked(serial) {
+            return Err(format!("the certificate of {principal} is refused by its serial number {serial}"));
         }
+        if has_new_metadata && !self.peer.listener.security_protocol.has_sasl() {
+            server.credentials.check_certificates_of(principal)?;
+        }
+        Ok(())
     }
 
     /// Ends the session of a delegation token that was removed, and shortens that of one that now expires earlier.
@@ -208,7 +224,7 @@ impl Session {
         }
 
         Err(format!(
-            "the {mechanism} credential of {principal} was deleted, or this node verified the login against an outdated \
+            "the {mechanism} credential of {principal} was deleted or suspended, or this node verified the login against an outdated \
              one while it was starting; the client must log in again"
         ))
     }

@@ -39,9 +39,8 @@ impl Cluster {
     }
 }
 
-fn under_operator(config: &mut RestoreConfig) {
+fn take_over(config: &mut RestoreConfig) {
     config.takes_over = true;
-    config.suspends_users = true;
 }
 
 #[test]
@@ -50,7 +49,7 @@ fn what_a_resource_owned_is_suspended_until_it_is_stated_again() {
         first.add_users().await;
         first.destroy().await;
 
-        let second = first.restored("b", under_operator).await;
+        let second = first.restored("b", take_over).await;
         assert_eq!(second.suspended_users().await, ["kept", "revoked"]);
         assert_eq!(second.restore_warning().await, "");
         second.set_password("kept").await;
@@ -61,19 +60,15 @@ fn what_a_resource_owned_is_suspended_until_it_is_stated_again() {
         second.client.alter_resource_owners(&no_owners).await.unwrap();
         second.point().await;
         second.destroy().await;
-        assert_eq!(second.restored("c", under_operator).await.suspended_users().await, ["revoked"]);
+        assert_eq!(second.restored("c", take_over).await.suspended_users().await, ["revoked"]);
     });
 }
 
 #[test]
-fn a_restore_without_an_operator_names_those_users() {
+fn a_drill_suspends_them_too() {
     with_backup(async |first| {
         first.add_users().await;
-
-        let drill = first.restored("b", |_| {}).await;
-        assert_eq!(drill.suspended_users().await, Vec::<String>::new());
-        let warning = drill.restore_warning().await;
-        assert!(warning.contains("revoked since: by-hand, kept, revoked"), "{warning}");
+        assert_eq!(first.restored("b", |_| {}).await.suspended_users().await, ["kept", "revoked"]);
     });
 }
 
