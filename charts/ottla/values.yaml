@@ -129,6 +129,9 @@ console:
   allowWrites: false
   # Shows clusters whose listeners have no authentication to everyone who reaches the console.
   allowAnonymous: false
+  # The identity providers at which people may sign in, and the namespaces whose clusters may receive their tokens:
+  # [{issuer: "https://id.example.com/realms/company", namespaces: [kafka]}]
+  signIn: []
   # Host names under which users reach the console, besides localhost, its Service and ingress.host.
   hosts: []
   # A Secret with tls.crt and tls.key. With it, the console serves HTTPS.

@@ -47,6 +47,11 @@ spec:
         {{- range .Values.watchNamespaces }}
         - --watch-namespace={{ . }}
         {{- end }}
+        {{- range $provider := $console.signIn }}
+        {{- range $provider.namespaces }}
+        - {{ printf "--allow-sign-in=%s=%s" . $provider.issuer | quote }}
+        {{- end }}
+        {{- end }}
         {{- if $console.allowWrites }}
         - --allow-writes
         {{- end }}

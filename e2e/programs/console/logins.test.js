@@ -92,12 +92,24 @@ test("a session ends with its password, and guessing is limited", async () => {
   await eventually(async () => assert.equal((await call(url, "topics", {}, undefined, session)).status, 401));
 });
 
-test("`ottla console` acts with a file's credentials, or with --login without them", async () => {
+test("`ottla console` acts with a file's credentials, or with --login without them", async (t) => {
   const options = ["console", "--listen", "127.0.0.1:0", "--command-config", properties("admin")];
   const shared = await serve(...options, "--read-only");
   assert.equal((await call(shared.url, "topics", {})).body.count, 2);
   assert.equal((await call(shared.url, "subjects", {})).body.count, 1);
   assert.match((await call(shared.url, "create-topic", {}, { name: "a" })).body.message, /read-only/);
+
+  const { origin } = new URL(shared.url);
+  await shows(await visit(t, origin), "Open the whole address");
+  const page = await visit(t, shared.url);
+  await page.getByRole("link", { name: "Topics", exact: true }).first().click();
+  await page.reload();
+  await eventually(async () => assert.equal(await page.locator("tbody tr").count(), 2));
+  assert.doesNotMatch(page.url(), /token/);
+
+  const lent = await serve(...options, "--allow-anonymous");
+  assert.equal((await call(new URL(lent.url).origin, "topics", {})).body.count, 2);
+
   const own = await serve(...options, "--login");
   assert.equal((await call(own.url, "topics", {})).status, 401);
   asAdmin(["users", "set", "guest"], "guest\n");

@@ -143,10 +143,11 @@ export async function inspectBothWidths(page, name) {
   }
 }
 
-/** Makes a request of the pages, and returns its status and body. */
+/** Makes a request of the pages, with the token of `url` if that has one, and returns its status and body. */
 export async function call(url, name, query, body, headers = {}) {
   const post = body && { method: "POST", body: JSON.stringify(body) };
-  const response = await fetch(`${url}/api/${name}?${new URLSearchParams(query)}`, {
+  const { origin, searchParams } = new URL(url);
+  const response = await fetch(`${origin}/api/${name}?${new URLSearchParams([...searchParams, ...new URLSearchParams(query)])}`, {
     ...post,
     headers: { "content-type": "application/json", ...headers },
   });

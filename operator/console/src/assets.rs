@@ -19,6 +19,7 @@ const FILES: &[(&str, &str)] = files![
     "lib/forms.js",
     "lib/json.js",
     "lib/tables.js",
+    "lib/token.js",
     "lib/view.js",
     "lib/widgets.js",
     "pages/access.js",

@@ -18,7 +18,7 @@ use crate::error::{Kind, Result};
 use crate::guard::{check_origin, header};
 use crate::session::Session;
 use crate::target::Target;
-use crate::{Console, assets, pages, sign_ins};
+use crate::{Console, address_token, assets, pages, sign_ins};
 
 const HEADERS: [(&str, &str); 6] = [
     (
@@ -78,6 +78,12 @@ async fn route(console: &Console, request: Request<Incoming>) -> Result<Response
     };
 
     check_origin(headers)?;
+    let query: BTreeMap<String, String> =
+        form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).into_owned().collect();
+    if let Some(token) = &console.token {
+        token.check(query.get(address_token::PARAMETER).map(String::as_str))?;
+    }
+
     if is_post && !header(headers, CONTENT_TYPE).is_some_and(|kind| kind.starts_with("application/json")) {
         return Err(Kind::Invalid.error("The body must have the Content-Type application/json."));
     }
@@ -98,8 +104,6 @@ async fn route(console: &Console, request: Request<Incoming>) -> Result<Response
         })));
     }
 
-    let query: BTreeMap<String, String> =
-        form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).into_owned().collect();
     let key = query.get("cluster").map_or("", String::as_str);
     let target = targets.iter().find(|target| target.key == key || key.is_empty() && targets.len() == 1);
     let target = target
@@ -149,6 +153,9 @@ fn describe(console: &Console, target: &Target, cookies: &Cookies<'_>) -> serde_
     if let Some(session) = &session {
         described["groups"] = json!(*session.groups.lock());
         described["signedIn"] = json!(session.signed_in().is_some());
+    }
+    if let Some(refusal) = &target.sign_in_refusal {
+        described["signInRefusal"] = json!(refusal);
     }
     if target.is_only_observed() {
         described["readOnly"] = json!(true);

@@ -1,10 +1,11 @@
 //! The web console: static pages, and the requests under `api/` that they make.
 //!
 //! It stores nothing. Every request is made with the credentials of the user who has logged in (`session`), or without
-//! a login with those of the console's properties. So the
+//! a login with those of the console's properties, for whoever has the token of its address (`address_token`). So the
 //! brokers decide what each user sees and changes. Resources are only read (`resources`), and what they own is never
 //! changed. No request outlives its connection: a search or a tail is a series of short requests (`records`).
 
+mod address_token;
 mod assets;
 mod call;
 mod cookies;
@@ -13,6 +14,7 @@ mod guard;
 mod http;
 mod logins;
 mod pages;
+mod providers;
 mod records;
 mod resources;
 mod session;
@@ -30,9 +32,11 @@ use model::properties::Properties;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
+use address_token::AddressToken;
 use error::{Kind, Result};
 use guard::Hosts;
 use logins::Logins;
+pub use providers::{ProviderGrant, Providers};
 pub use records::selection::RecordSelection;
 use resources::Resources;
 pub use resources::{ApiServer, Manifest, ObjectKind, POD_SELECTOR, Source, Unlisted};
@@ -54,6 +58,11 @@ pub struct Settings {
     pub tunnels: Option<Arc<dyn Tunnels>>,
     /// Whether a cluster is shown without a login if its listeners have none.
     pub allows_anonymous: bool,
+    /// Whether everyone who reaches the console may use the credentials of `properties` and `tunnels`. Otherwise that
+    /// needs the token of [`Console::first_page`].
+    pub lends_credentials: bool,
+    /// The identity providers that the clusters of `resources` may name.
+    pub providers: Providers,
     /// Whether users may produce, and change groups and topics, as far as their permissions go.
     pub allows_writes: bool,
     /// The names under which it is reached, besides `localhost`.
@@ -65,6 +74,8 @@ pub struct Console {
     given: Option<Target>,
     resources: Option<Resources>,
     tunnels: Option<Arc<dyn Tunnels>>,
+    token: Option<AddressToken>,
+    providers: Providers,
     allows_anonymous: bool,
     allows_writes: bool,
     hosts: Hosts,
@@ -93,8 +104,15 @@ impl Console {
                 .map_err(|it| it.message)?;
         }
 
+        // Tunnels are opened with the user's access to Kubernetes.
+        let holds_credentials =
+            given.as_ref().is_some_and(Target::has_credentials) || settings.tunnels.is_some();
+        let token = (holds_credentials && !settings.lends_credentials).then(AddressToken::new);
+
         Ok(Self {
             given,
+            token: token.transpose().map_err(|error| error.message)?,
+            providers: settings.providers,
             resources: settings.resources.map(Resources::new),
             tunnels: settings.tunnels,
             allows_anonymous: settings.allows_anonymous,
@@ -105,6 +123,11 @@ impl Console {
             sign_ins: Semaphore::new(sign_ins::IN_PROGRESS_MAX),
             reads: Semaphore::new(READS_IN_PROGRESS_MAX),
         })
+    }
+
+    /// What follows the host and port in the console's address: empty, or a path with a secret token.
+    pub fn first_page(&self) -> String {
+        self.token.as_ref().map(AddressToken::path).unwrap_or_default()
     }
 
     /// Serves until `stop`, with HTTPS if there is `tls`.
@@ -154,7 +177,9 @@ impl Console {
         let clusters = listed.as_ref().as_ref().map_err(|error| {
             Kind::Unavailable.error(format!("The console {error}. Check its access to Kubernetes."))
         })?;
-        let targets = clusters.iter().map(|cluster| Target::for_cluster(cluster, self.tunnels.as_ref()));
+        let targets = clusters
+            .iter()
+            .map(|cluster| Target::for_cluster(cluster, self.tunnels.as_ref(), &self.providers));
 
         let mut targets: Vec<Target> = targets.collect();
         if let Some(given) = &self.given {

@@ -106,7 +106,7 @@ impl Logins {
                 Ok(_) => {
                     tracing::info!(cluster = target.key, user, "logged in");
                     self.failures.lock().remove(&name);
-                    let cookie = new_cookie()?;
+                    let cookie = random_text()?;
                     let session = self.insert(key(target, &cookie), Some(user), credential, listener, client);
                     session.read_groups().await;
                     return Ok(cookie);
@@ -145,7 +145,7 @@ impl Logins {
             Err(_) => token_name,
         };
         tracing::info!(cluster = target.key, user, "signed in");
-        let cookie = new_cookie()?;
+        let cookie = random_text()?;
         let session = self.insert(key(target, &cookie), Some(user), credential, listener, client);
         session.read_groups().await;
         Ok(cookie)
@@ -253,9 +253,10 @@ pub fn fingerprint(text: &str) -> String {
     digest(&SHA256, text.as_bytes()).as_ref()[..4].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-fn new_cookie() -> Result<String> {
+/// 256 random bits, which fit into a cookie or a URL.
+pub fn random_text() -> Result<String> {
     let mut random = [0; 32];
     aws_lc_rs::rand::fill(&mut random)
-        .map_err(|_| Kind::Unavailable.error("The console cannot get random numbers for a session."))?;
+        .map_err(|_| Kind::Unavailable.error("The console cannot get random numbers. Try again."))?;
     Ok(BASE64_URL_SAFE_NO_PAD.encode(random))
 }

@@ -12,6 +12,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::error::{Error, Kind};
+use crate::providers::Providers;
 
 /// The keys of a Kafka client's properties file.
 pub type PropertyMap = BTreeMap<String, String>;
@@ -33,6 +34,8 @@ pub struct Target {
     pub registry: Option<PropertyMap>,
     /// Its `KafkaCluster` or `KafkaExternalCluster`, if that is known.
     pub object: Option<Value>,
+    /// Why people cannot sign in, although a listener has `signIn`.
+    pub sign_in_refusal: Option<String>,
 }
 
 #[derive(Clone)]
@@ -153,17 +156,7 @@ impl Target {
                 }
             });
 
-            let secrets = [
-                "sasl.",
-                "ssl.key",
-                "bearer.auth.",
-                "ottla.bearer.auth.",
-                "basic.auth.",
-                credentials::KEY_LOCATION,
-            ];
-            keys.retain(|key, _| {
-                !secrets.iter().any(|start| key.trim_start_matches("schema.registry.").starts_with(start))
-            });
+            keys.retain(|key, _| !is_credential(key));
             keys.insert(PROTOCOL.to_owned(), transport(protocol.ends_with("SSL")));
 
             if keys.get(REGISTRY_URL).is_some_and(|url| url.contains('@')) {
@@ -184,17 +177,36 @@ impl Target {
             registry: keys.get(REGISTRY_URL).filter(|url| !url.is_empty()).map(|_| keys.clone()),
             listeners: vec![Listener { keys, authentication, sign_in, tunnels: None }],
             object: None,
+            sign_in_refusal: None,
         })
+    }
+
+    /// Whether its properties have a login for the brokers or the schema registry.
+    pub fn has_credentials(&self) -> bool {
+        let is_login = |(key, value): (&String, &String)| match key.as_str() {
+            // Kerberos needs no other key, if there is a ticket cache.
+            PROTOCOL => value.to_uppercase().contains("SASL"),
+            REGISTRY_URL => value.contains('@'),
+            _ => is_credential(key),
+        };
+        self.listeners.iter().flat_map(|listener| &listener.keys).any(is_login)
     }
 
     /// The cluster of a `KafkaCluster`, by its status. A console that needs `tunnels` to the internal listeners
     /// prefers the external ones, and any other the internal ones.
-    pub fn for_cluster(cluster: &Value, tunnels: Option<&Arc<dyn Tunnels>>) -> Self {
-        let key = key(text(&cluster["metadata"]["namespace"]), text(&cluster["metadata"]["name"]));
+    pub fn for_cluster(cluster: &Value, tunnels: Option<&Arc<dyn Tunnels>>, providers: &Providers) -> Self {
+        let namespace = text(&cluster["metadata"]["namespace"]);
+        let key = key(namespace, text(&cluster["metadata"]["name"]));
         if is_external(cluster) {
             // Its registry has a login of its own, and must not get the users' Kafka passwords.
             let listeners = Vec::from_iter(Listener::for_external(cluster));
-            return Self { key, listeners, registry: None, object: Some(cluster.clone()) };
+            return Self {
+                key,
+                listeners,
+                registry: None,
+                object: Some(cluster.clone()),
+                sign_in_refusal: None,
+            };
         }
 
         let listener = |status: &Value| {
@@ -214,7 +226,8 @@ impl Target {
             let is_preferred = is_internal == tunnels.is_none();
             let tunnels = tunnels.filter(|_| is_internal).cloned();
             properties.extend(tunnels.as_ref().map(|_| (NAME_CHECK.to_owned(), String::new())));
-            let sign_in = sign_in_settings(&spec["authentication"]);
+            let sign_in =
+                sign_in_settings(&spec["authentication"]).filter(|it| providers.allow(namespace, &it.issuer));
             Some((is_preferred, Listener { keys: properties, authentication, sign_in, tunnels }))
         };
 
@@ -241,7 +254,8 @@ impl Target {
             properties.insert(REGISTRY_URL.to_owned(), url.to_owned());
             properties
         });
-        Self { key, listeners, registry, object: Some(cluster.clone()) }
+        let sign_in_refusal = sign_in_refusal(cluster, providers);
+        Self { key, listeners, registry, object: Some(cluster.clone()), sign_in_refusal }
     }
 
     /// Points the registry's URL at a tunnel. Without one it stays as it is, and its calls fail.
@@ -285,8 +299,34 @@ impl Target {
     /// The listener that people sign in for, and its provider.
     pub fn sign_in_listener(&self) -> Result<(&Listener, &sign_in::Settings), Error> {
         let found = self.listeners.iter().find_map(|listener| Some((listener, listener.sign_in.as_ref()?)));
-        found.ok_or_else(|| Kind::Invalid.error("No listener of this cluster has signIn. Reload the page."))
+        found.ok_or_else(|| match &self.sign_in_refusal {
+            Some(refusal) => Kind::Refused.error(refusal),
+            None => Kind::Invalid.error("No listener of this cluster has signIn. Reload the page."),
+        })
     }
+}
+
+/// Whether a key of a client's properties is part of a login, to the brokers or to the schema registry.
+fn is_credential(key: &str) -> bool {
+    let starts =
+        ["sasl.", "ssl.key", "bearer.auth.", "ottla.bearer.auth.", "basic.auth.", credentials::KEY_LOCATION];
+    starts.iter().any(|start| key.trim_start_matches("schema.registry.").starts_with(start))
+}
+
+/// The explanation for a cluster that names only providers which its namespace may not use.
+fn sign_in_refusal(cluster: &Value, providers: &Providers) -> Option<String> {
+    let namespace = text(&cluster["metadata"]["namespace"]);
+    let listeners = items(&cluster["spec"]["listeners"]).iter();
+    let named = Vec::from_iter(listeners.filter_map(|spec| sign_in_settings(&spec["authentication"])));
+    if named.iter().any(|settings| providers.allow(namespace, &settings.issuer)) {
+        return None;
+    }
+
+    Some(format!(
+        "Single sign-on is off, because the clusters of namespace {namespace} may not receive tokens of {}. The \
+         console's administrator can allow that in console.signIn of the chart.",
+        named.first()?.issuer
+    ))
 }
 
 /// The provider of a listener's `authentication`, if that has `signIn`.

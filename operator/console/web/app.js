@@ -2,6 +2,7 @@
 
 import { fill, h } from "./lib/dom.js";
 import { field, select } from "./lib/forms.js";
+import { takeToken } from "./lib/token.js";
 import { View, address, asFailure, pause } from "./lib/view.js";
 import { badge, code, empty, failure, notice } from "./lib/widgets.js";
 import { accessPage } from "./pages/access.js";
@@ -19,7 +20,7 @@ import { finishSignIn, signInFailure } from "./pages/sign-in.js";
 import { topicsPage } from "./pages/topics.js";
 
 /** @import { Content } from "./lib/dom.js" */
-/** @typedef {{key: string, methods: string[], user: string | null, groups?: string[], signedIn?: boolean, readOnly?: boolean}} Cluster */
+/** @typedef {{key: string, methods: string[], user: string | null, groups?: string[], signedIn?: boolean, signInRefusal?: string, readOnly?: boolean}} Cluster */
 /** @typedef {{version: string, writes: boolean, clusters: Cluster[], unlistedNamespaces: Record<string, string>}} Site */
 
 /** @type {[string, string, (view: View) => Content][]} */
@@ -123,7 +124,9 @@ function content(view, known) {
     return empty("There is no KafkaCluster", "Create one with ", code("ottla example quickstart | kubectl apply -f -"), ", and reload.");
   }
   if (!cluster) return empty("Not found", `This console has no cluster ${view.cluster}. Choose one from the list.`);
-  if (cluster.methods.length > 0 && !cluster.user) return loginPage(view, cluster.methods, open);
+  if (cluster.methods.length > 0 && !cluster.user) {
+    return [cluster.signInRefusal && notice("warning", cluster.signInRefusal), loginPage(view, cluster.methods, open)];
+  }
   return page ? page[2](view) : empty("Not found", "There is no such page. Choose one from the list.");
 }
 
@@ -181,4 +184,5 @@ addEventListener("keydown", (event) => {
   event.preventDefault();
   box.focus();
 });
+takeToken();
 finishSignIn().then(() => open());

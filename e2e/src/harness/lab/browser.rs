@@ -25,7 +25,7 @@ impl<'a> Browser<'a> {
             .find(|pod| pod["metadata"]["deletionTimestamp"].is_null())
             .context("the console has no pod")?;
         let url = format!("http://{}:8092", text(pod, "/status/podIP"));
-        Ok(Self::new(lab, Session::new(lab.context, url)?))
+        Ok(Self::new(lab, Session::new(lab.context, &url)?))
     }
 
     pub fn log_in(&self, user: &str) -> Result<()> {

@@ -17,7 +17,9 @@ const LIMIT: Duration = Duration::from_secs(120);
 
 /// One user of a console, with its cookies.
 pub struct Session {
-    url: String,
+    origin: String,
+    /// The query of the console's address, which has its token; empty if it needs none.
+    query: String,
     cookies: PathBuf,
 }
 
@@ -32,12 +34,17 @@ pub fn start(context: &Context, kubernetes: &Kubernetes, arguments: &[&str]) -> 
         Ok(std::fs::read_to_string(&log)?.lines().find_map(|line| serde_json::from_str(line).ok()))
     })?;
     let url = printed["url"].as_str().context("the console printed no URL")?;
-    Ok((console, Session::new(context, url.to_owned())?))
+    Ok((console, Session::new(context, url)?))
 }
 
 impl Session {
-    pub fn new(context: &Context, url: String) -> Result<Self> {
-        Ok(Self { url, cookies: context.scratch("cookies")?.join("jar") })
+    pub fn new(context: &Context, url: &str) -> Result<Self> {
+        let (origin, query) = url.split_once("/?").unwrap_or((url, ""));
+        Ok(Self {
+            origin: origin.to_owned(),
+            query: query.to_owned(),
+            cookies: context.scratch("cookies")?.join("jar"),
+        })
     }
 
     /// The response, also to a request that fails. `cluster` is `NAMESPACE/NAME`, or empty for the only one.
@@ -51,9 +58,12 @@ impl Session {
             "--url-query",
             &format!("cluster={cluster}"),
         ]);
+        if !self.query.is_empty() {
+            curl.arg("--url-query").arg(&self.query);
+        }
         curl.arg("--cookie").arg(&self.cookies).arg("--cookie-jar").arg(&self.cookies);
         curl.args(body.into_iter().flat_map(|body| ["--json".to_owned(), body.to_string()]));
-        curl.arg(format!("{}/api/{request}", self.url));
+        curl.arg(format!("{}/api/{request}", self.origin));
 
         let response = process::run("curl", &mut curl, LIMIT)?.success("curl")?.stdout;
         serde_json::from_str(&response)

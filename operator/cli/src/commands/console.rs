@@ -15,15 +15,18 @@ use env::machine::{ClientAuth, Machine, Tls};
 use model::node_properties::HostAndPort;
 use process::{LogOptions, Signals};
 use serde_json::json;
+use tempfile::TempPath;
 use tokio::net::TcpListener;
 
+use crate::terminal::browser;
 use crate::terminal::failure::{CommandError, CommandResult};
 use crate::terminal::output::{self, SummaryFormat};
 
 /// Open the web console for a cluster, and serve it until Ctrl-C.
 ///
 /// It acts with the credentials of --command-config, or with --login with each user's own. With CLUSTER, it also shows
-/// that KafkaCluster's plan and resources, which it reads through kubectl.
+/// that KafkaCluster's plan and resources, which it reads through kubectl. If it holds credentials, only the printed
+/// address opens it, which has a random token.
 #[derive(Debug, Args)]
 #[command(mut_arg("log_format", |format| format.default_value("text")))]
 #[command(after_help = "Examples:
@@ -52,7 +55,7 @@ pub struct Console {
     /// Allow changes, although the console listens on more than loopback
     #[arg(long)]
     allow_writes: bool,
-    /// Show clusters without a login, although the console listens on more than loopback
+    /// Let everyone who reaches the console use it without a login or a token, also on more than loopback
     #[arg(long)]
     allow_anonymous: bool,
     /// Only print the URL, and do not open a browser
@@ -93,6 +96,7 @@ pub async fn run(env: Machine, args: Console) -> CommandResult {
 
     let settings = Settings {
         allows_anonymous,
+        lends_credentials: args.allow_anonymous,
         allows_writes: !args.read_only && (is_private || args.allow_writes),
         hosts: args.allowed_host.clone(),
         ..args.clusters.settings(&env).await?
@@ -101,9 +105,12 @@ pub async fn run(env: Machine, args: Console) -> CommandResult {
     let console = console::Console::new(env, settings).map_err(|error| CommandError::usage(error, ""))?;
     let mut signals = Signals::new(args.stop_on_stdin_eof)
         .map_err(|error| CommandError::new(format!("cannot catch signals: {error}"), ""))?;
-    if !args.listen_on_stdout {
-        args.announce(address, tls.is_some())?;
-    }
+    // The browser may read its page at any time, so the file stays until the console stops.
+    let _launch_page = if args.listen_on_stdout {
+        None
+    } else {
+        args.announce(address, tls.is_some(), &console.first_page())?
+    };
 
     let stop = async move {
         let cause = signals.next().await;
@@ -159,20 +166,29 @@ impl Console {
     }
 
     /// Prints the URL, and opens it if a person is watching.
-    fn announce(&self, mut address: SocketAddr, has_tls: bool) -> Result<(), CommandError> {
+    fn announce(
+        &self,
+        mut address: SocketAddr,
+        has_tls: bool,
+        first_page: &str,
+    ) -> Result<Option<TempPath>, CommandError> {
         if address.ip().is_unspecified() {
             address.set_ip(Ipv4Addr::LOCALHOST.into());
         }
 
-        let url = format!("{}://{address}", if has_tls { "https" } else { "http" });
+        let url = format!("{}://{address}{first_page}", if has_tls { "https" } else { "http" });
         output::write(&match self.output {
             SummaryFormat::Json => format!("{}\n", json!({"url": url})),
             SummaryFormat::Text => format!("console   {url}\n"),
         })?;
 
-        if !self.no_open && std::io::stdout().is_terminal() {
-            crate::terminal::browser::open(&url);
+        if self.no_open || !std::io::stdout().is_terminal() {
+            return Ok(None);
         }
-        Ok(())
+        if first_page.is_empty() {
+            browser::open(&url);
+            return Ok(None);
+        }
+        Ok(browser::open_privately(&url))
     }
 }

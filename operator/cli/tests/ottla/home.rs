@@ -63,7 +63,13 @@ impl Home {
 
     /// Runs an `ottla up` until it is ready.
     pub fn start(&self, mut command: Command) -> Up {
-        command.args(["--ready-timeout=120s", "--output=json"]);
+        command.arg("--ready-timeout=120s");
+        self.serve(command)
+    }
+
+    /// Runs a command that keeps running, until it has printed its summary.
+    pub fn serve(&self, mut command: Command) -> Up {
+        command.arg("--output=json");
         let child = command.stderr(File::create(self.path("notes")).unwrap()).spawn().unwrap();
         let mut up = Up { child, ready: Value::Null };
         let mut line = String::new();

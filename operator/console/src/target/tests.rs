@@ -13,7 +13,11 @@ fn chosen(listeners: &[[&str; 4]]) -> Vec<String> {
         "spec": {"listeners": listeners.iter().map(spec).collect::<Vec<_>>()},
         "status": {"listeners": listeners.iter().map(status).collect::<Vec<_>>()},
     });
-    Target::for_cluster(&cluster, None).listeners.into_iter().map(|it| it.keys[BOOTSTRAP].clone()).collect()
+    Target::for_cluster(&cluster, None, &Providers::Any)
+        .listeners
+        .into_iter()
+        .map(|it| it.keys[BOOTSTRAP].clone())
+        .collect()
 }
 
 #[test]
@@ -47,4 +51,57 @@ fn with_a_login_no_credential_of_the_file_is_left() {
     );
     assert_eq!(target.listeners[0].keys["ssl.truststore.location"], "ca");
     assert!(given(&file.replace("https://", "https://a:b@")).is_err() && given("").is_err());
+}
+
+#[test]
+fn every_kind_of_login_counts_as_credentials() {
+    let given = |text: &str, requires_login| {
+        Target::given(&model::properties::parse(text.as_bytes()).unwrap(), requires_login).unwrap()
+    };
+
+    for file in [
+        "security.protocol=sasl_ssl",
+        "security.protocol=SSL\nssl.keystore.location=a",
+        "security.protocol=SSL\nssl.keystore.key=a",
+        "schema.registry.url=https://a:b@registry",
+        "basic.auth.user.info=a:b",
+        "schema.registry.bearer.auth.token=a",
+        "schema.registry.ssl.keystore.location=a",
+    ] {
+        assert!(given(file, false).has_credentials(), "{file}");
+    }
+
+    assert!(!given("security.protocol=SSL\nssl.truststore.location=a", false).has_credentials());
+    let for_logins = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a";
+    assert!(!given(for_logins, true).has_credentials());
+}
+
+#[test]
+fn a_cluster_signs_people_in_only_at_a_provider_of_its_namespace() {
+    let target = |namespace: &str, issuer: &str, providers: &Providers| {
+        let authentication = json!({"type": "oauth", "issuer": issuer, "signIn": {"clientId": "ottla"}});
+        let cluster = json!({
+            "metadata": {"namespace": namespace, "name": "main"},
+            "spec": {"listeners": [{"name": "oauth", "type": "internal", "authentication": authentication}]},
+            "status": {"listeners": [{"name": "oauth", "bootstrap": "main:9092", "saslMechanism": "OAUTHBEARER"}]},
+        });
+        Target::for_cluster(&cluster, None, providers)
+    };
+    let grants = ["kafka=https://company", "lab=https://lab"].map(|grant| grant.parse().unwrap());
+    let granted = Providers::Granted(grants.into());
+
+    for allowed in [target("kafka", "https://company", &granted), target("lab", "https://a", &Providers::Any)]
+    {
+        assert_eq!(allowed.methods(), [Method::SignIn, Method::Token]);
+        assert_eq!(allowed.sign_in_refusal, None);
+    }
+
+    for refused in [
+        target("lab", "https://company", &granted),
+        target("kafka", "https://company.example.com", &granted),
+        target("kafka", "https://company", &Providers::Granted(Vec::new())),
+    ] {
+        assert_eq!(refused.methods(), [Method::Token]);
+        assert!(refused.sign_in_listener().is_err_and(|error| error.message.contains("console.signIn")));
+    }
 }

@@ -4,6 +4,7 @@
 
 import { fill, h } from "./dom.js";
 import { clock } from "./format.js";
+import { token } from "./token.js";
 import { failure, notice } from "./widgets.js";
 
 /** @import { Content } from "./dom.js" */
@@ -153,7 +154,7 @@ export class View {
    * @returns {string}
    */
   url(name, parameters) {
-    return `api/${name}${encode({ ...parameters, cluster: this.cluster })}`;
+    return `api/${name}${encode({ ...parameters, cluster: this.cluster, token: token() })}`;
   }
 
   /**
@@ -190,7 +191,7 @@ export class View {
   async peek(cluster, name) {
     const signal = AbortSignal.any([this.signal, AbortSignal.timeout(PEEK_MS)]);
     try {
-      const response = await fetch(`api/${name}${encode({ cluster })}`, { signal });
+      const response = await fetch(`api/${name}${encode({ cluster, token: token() })}`, { signal });
       return response.ok ? await response.json() : null;
     } catch {
       return null;

@@ -107,7 +107,7 @@ pub fn own_objects(lab: &Lab) -> Result<()> {
     let variable = json!({"name": "NODE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}});
     let rendered = render(json!({
         "crds": {"enabled": false},
-        "console": {"enabled": true},
+        "console": {"enabled": true, "signIn": [{"issuer": "https://id.example.com/a", "namespaces": ["shop", "lab"]}]},
         "commonLabels": {"team": "data", "tier": "all", "app.kubernetes.io/name": "other"},
         "podLabels": {"tier": "pod"},
         "extraEnv": [variable],
@@ -144,6 +144,11 @@ pub fn own_objects(lab: &Lab) -> Result<()> {
     }
     let env = pod["spec"]["containers"][0]["env"].as_array().context("the operator has no environment")?;
     ensure!(env.contains(&variable), "the environment is {env:?}");
+
+    for namespace in ["shop", "lab"] {
+        let grant = format!("--allow-sign-in={namespace}=https://id.example.com/a");
+        ensure!(rendered.contains(&grant), "the console does not get {grant}");
+    }
 
     let repeated = render(json!({"extraEnv": [{"name": "OTTLA_LOG", "value": "debug"}]}));
     let error = repeated.err().context("extraEnv may repeat a variable of the chart")?;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use admin::objects::{is_external, items, text};
 use clap::Args;
-use console::{ApiServer, Manifest, ObjectKind, POD_SELECTOR, Settings, Source};
+use console::{ApiServer, Manifest, ObjectKind, POD_SELECTOR, ProviderGrant, Providers, Settings, Source};
 use env::machine::Machine;
 use model::properties::{self, Place, Properties};
 use serde_json::Value;
@@ -46,6 +46,9 @@ pub struct Clusters {
     /// With --in-cluster, only the resources of this namespace; may be repeated
     #[arg(long, value_name = "NAME", requires = "in_cluster")]
     watch_namespace: Vec<String>,
+    /// With --in-cluster, let the clusters of a namespace sign people in at this identity provider; may be repeated
+    #[arg(long, value_name = "NAMESPACE=ISSUER", requires = "in_cluster")]
+    allow_sign_in: Vec<ProviderGrant>,
     /// The objects that `ottla up` runs
     #[arg(long, hide = true)]
     objects: Option<PathBuf>,
@@ -107,8 +110,12 @@ impl Clusters {
 
         let properties =
             if self.names_brokers() { Some(self.properties(env, &cluster).await?) } else { None };
+        let providers =
+            if self.in_cluster { Providers::Granted(self.allow_sign_in.clone()) } else { Providers::Any };
         Ok(Settings {
             properties,
+            providers,
+            lends_credentials: false,
             requires_login: self.requires_login(),
             resources,
             tunnels: self.cluster.as_ref().map(|_| Arc::new(PortForwards::new(self.kubectl.clone())) as _),
