@@ -1,14 +1,13 @@
 //! `ottla acls`: add, remove and list ACLs.
 
 use std::collections::BTreeSet;
-use std::net::IpAddr;
 
 use clap::{ArgGroup, Args, Subcommand};
+use client::Client;
 use env::machine::Machine;
 use security::acl::{
-    Acl, AclFilter, CLUSTER_NAME, Operation, PatternType, Permission, ResourceType, WILDCARD,
+    Acl, AclFilter, CLUSTER_NAME, Host, Operation, PatternType, Permission, ResourceType, WILDCARD,
 };
-use security::{Principal, Requester};
 
 use crate::operations::acls::{principal, row, user_or_group};
 use crate::session::connect::Connect;
@@ -95,8 +94,10 @@ fn host(text: &str) -> Result<String, String> {
         return Ok(text.to_owned());
     }
 
-    let address = text.parse::<IpAddr>().map_err(|error| error.to_string())?;
-    Ok(Requester::new(Principal::anonymous(), address).host().to_owned())
+    match Host::parse(text) {
+        address @ Host::Address(_) => Ok(address.to_string()),
+        _ => Err("this is not an IP address or a subnet".to_owned()),
+    }
 }
 
 /// List ACLs. With a resource, list those that apply to it, including prefixes and wildcards.
@@ -216,11 +217,17 @@ pub async fn run(env: Machine, command: Acls) -> CommandResult {
             }
         }
         Acls::Remove(change) => {
-            let filters: Vec<AclFilter> = change.acls().map_err(usage)?.into_iter().map(Into::into).collect();
-            let removed = change.connect.client(env)?.delete_acls(&filters).await?;
+            let acls = change.acls().map_err(usage)?;
+            let client = change.connect.client(env)?;
+            let mut filters = Vec::from_iter(acls.iter().cloned().map(AclFilter::from));
+            if change.host.is_some() {
+                filters.extend(other_spellings(&client, &acls).await?.into_iter().map(AclFilter::from));
+            }
+
+            let removed = client.delete_acls(&filters).await?;
             removed.iter().for_each(|acl| note(&format!("removed {acl}")));
             if removed.is_empty() {
-                let message = match filters.len() {
+                let message = match acls.len() {
                     1 => "the ACL to remove does not exist".to_owned(),
                     count => format!("found none of the {count} ACLs to remove"),
                 };
@@ -230,6 +237,19 @@ pub async fn run(env: Machine, command: Acls) -> CommandResult {
         Acls::List(args) => list(env, args).await?,
     }
     Ok(0)
+}
+
+/// The stored ACLs that differ from one of `acls` only in how their host is written. A filter compares hosts as text.
+async fn other_spellings(client: &Client<Machine>, acls: &[Acl]) -> Result<Vec<Acl>, CommandError> {
+    let mut found = Vec::new();
+    for acl in acls {
+        let from_any_host = AclFilter { host: None, ..acl.clone().into() };
+        let stored = client.describe_stored_acls(&from_any_host).await?.into_keys();
+        found.extend(
+            stored.filter(|it| it.host != acl.host && Host::parse(&it.host) == Host::parse(&acl.host)),
+        );
+    }
+    Ok(found)
 }
 
 async fn list(env: Machine, args: List) -> Result<(), CommandError> {
