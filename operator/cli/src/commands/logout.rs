@@ -1,12 +1,11 @@
 //! `ottla logout`: forgets the tokens of a profile.
 
 use clap::Args;
-use sign_in::Provider;
 
 use super::login::ProfileChoice;
 use crate::session::profiles::Store;
 use crate::session::sign_in::saved::SavedSignIn;
-use crate::terminal::failure::{CommandError, CommandResult, note};
+use crate::terminal::failure::{CommandResult, note};
 
 /// Delete the tokens of `ottla login`, and revoke the refresh token at the provider.
 #[derive(Debug, Args)]
@@ -19,16 +18,8 @@ pub struct Logout {
 pub async fn run(args: Logout) -> CommandResult {
     let store = Store::locate()?;
     let (name, settings) = args.profile.read(&store)?;
-    let Some(tokens) = SavedSignIn::new(store, &name, settings.clone()).take()? else {
+    if !SavedSignIn::new(store, &name, settings).end().await? {
         note(&format!("profile '{name}' was not signed in"));
-        return Ok(0);
-    };
-
-    let revocation = async { Provider::discover(&settings).await?.revoke(&tokens).await };
-    if let Err(error) = revocation.await {
-        let reason = CommandError::from(error).message;
-        note(&format!("warning: a copy of the refresh token would stay valid until it expires: {reason}"));
     }
-    note(&format!("profile '{name}' is signed out"));
     Ok(0)
 }

@@ -37,7 +37,7 @@ pub enum Profiles {
         #[arg(long, conflicts_with = "name")]
         none: bool,
     },
-    /// Delete a profile from this machine. Nothing changes in its cluster.
+    /// Log a profile out, and delete it from this machine. Nothing changes in its cluster.
     #[command(after_help = "Examples:\n  ottla profiles delete staging")]
     Delete {
         /// The profile
@@ -52,7 +52,7 @@ pub async fn run(env: Machine, command: Profiles) -> CommandResult {
         Profiles::Create(args) => create::run(env, &store, &args).await,
         Profiles::List { output } => list(&store, output),
         Profiles::Use { name, .. } => set_default(&store, name.as_deref()),
-        Profiles::Delete { name } => delete(&store, &name),
+        Profiles::Delete { name } => delete(&store, &name).await,
     }
 }
 
@@ -114,7 +114,10 @@ fn set_default(store: &Store, name: Option<&str>) -> CommandResult {
     Ok(0)
 }
 
-fn delete(store: &Store, name: &str) -> CommandResult {
+async fn delete(store: &Store, name: &str) -> CommandResult {
+    #[cfg(feature = "sign-in")]
+    crate::session::sign_in::saved::end_before_removal(name).await?;
+
     store.delete(name)?;
     note(&format!("deleted profile '{name}'"));
 

@@ -6,19 +6,22 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::PermissionsExt;
 use std::process::Stdio;
+use std::sync::mpsc;
 
 use serde_json::{Value, json};
 
 use crate::home::Home;
 
-/// Starts the provider, and returns its issuer.
-fn start_provider() -> String {
+/// Starts the provider. Returns its issuer, and the forms of the revocations that it gets.
+fn start_provider() -> (String, mpsc::Receiver<String>) {
+    let (revoked, revocations) = mpsc::channel();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let issuer = format!("http://{}", listener.local_addr().unwrap());
     let discovery = json!({
         "issuer": issuer,
         "authorization_endpoint": format!("{issuer}/authorize"),
         "token_endpoint": format!("{issuer}/token"),
+        "revocation_endpoint": format!("{issuer}/revoke"),
     });
 
     std::thread::spawn(move || {
@@ -30,6 +33,9 @@ fn start_provider() -> String {
 
             let (status, document): (u16, Value) = if form.is_empty() {
                 (200, discovery.clone())
+            } else if has("token_type_hint=refresh_token") {
+                revoked.send(form.clone()).unwrap();
+                (200, json!({}))
             } else if has("code=right") && form.contains("code_verifier=")
                 || has(&format!("refresh_token=r{serial}"))
             {
@@ -45,7 +51,7 @@ fn start_provider() -> String {
             write!(stream, "HTTP/1.1 {status} \r\ncontent-type: application/json\r\n\r\n{document}").unwrap();
         }
     });
-    issuer
+    (issuer, revocations)
 }
 
 fn read_body(stream: &TcpStream) -> String {
@@ -66,15 +72,7 @@ fn redirect(address: &str, state: &str) -> String {
     std::io::read_to_string(stream).unwrap()
 }
 
-#[test]
-fn concurrent_commands_refresh_the_tokens_of_a_login_until_the_logout() {
-    let home = Home::new();
-    let issuer = start_provider();
-    let create = "ottla profiles create team --use -b 127.0.0.1:1 --sign-in-client-id ottla --sign-in-issuer";
-    assert!(home.errors(&format!("{create} id.example.com"), 2).contains("--sign-in-issuer: must be"));
-    home.run(&format!("{create} {issuer}"), "");
-    assert!(home.errors("ottla whoami", 1).contains("ottla login --profile team"));
-
+fn log_in(home: &Home) {
     let mut login =
         home.command("ottla login --request-timeout 10ms").stderr(Stdio::piped()).spawn().unwrap();
     let mut notes = BufReader::new(login.stderr.take().unwrap());
@@ -88,6 +86,18 @@ fn concurrent_commands_refresh_the_tokens_of_a_login_until_the_logout() {
     assert!(redirect(&address, parameter("state=")).starts_with("HTTP/1.1 200"));
     assert!(std::io::read_to_string(notes).unwrap().contains("saved the tokens, but cannot log in"));
     login.wait().unwrap();
+}
+
+#[test]
+fn concurrent_commands_refresh_the_tokens_of_a_login_until_the_logout() {
+    let home = Home::new();
+    let (issuer, _revocations) = start_provider();
+    let create = "ottla profiles create team --use -b 127.0.0.1:1 --sign-in-client-id ottla --sign-in-issuer";
+    assert!(home.errors(&format!("{create} id.example.com"), 2).contains("--sign-in-issuer: must be"));
+    home.run(&format!("{create} {issuer}"), "");
+    assert!(home.errors("ottla whoami", 1).contains("ottla login --profile team"));
+
+    log_in(&home);
 
     // Tab does not refresh the expired token, because its deadline could interrupt that.
     let tokens = || fs::read(home.path(".config/ottla/profiles/team.sign-in")).unwrap();
@@ -110,4 +120,25 @@ fn concurrent_commands_refresh_the_tokens_of_a_login_until_the_logout() {
     assert!(files.iter().all(|file| fs::metadata(file).unwrap().permissions().mode() & 0o777 == 0o600));
     assert!(home.errors("ottla logout", 0).contains("is signed out"));
     assert!(!files.iter().any(|file| file.exists()));
+}
+
+#[test]
+fn deleting_or_replacing_a_profile_revokes_its_refresh_token() {
+    let home = Home::new();
+    let (issuer, revocations) = start_provider();
+    let create = format!(
+        "ottla profiles create team --replace --use -b 127.0.0.1:1 --sign-in-client-id ottla --sign-in-issuer {issuer}"
+    );
+    home.run(&create, "");
+
+    let file = home.path(".config/ottla/profiles/team.sign-in");
+    for removal in [create.as_str(), "ottla profiles delete team"] {
+        log_in(&home);
+        let saved: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+        let field = format!("&token={}", saved["refreshToken"].as_str().unwrap());
+
+        assert!(home.errors(removal, 0).contains("is signed out"), "{removal}");
+        assert!(revocations.try_recv().unwrap().ends_with(&field), "{removal}");
+        assert!(!file.exists());
+    }
 }

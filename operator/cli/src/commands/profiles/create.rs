@@ -72,6 +72,8 @@ pub async fn run(env: Machine, store: &Store, args: &Create) -> CommandResult {
     }
     let first_command = check(env, store, name, properties.clone())?;
 
+    #[cfg(feature = "sign-in")]
+    sign_in::saved::end_before_removal(name).await?;
     store.write(name, &properties)?;
     note(&format!("saved profile '{name}' in {}", path.display()));
     if args.becomes_default {

@@ -75,6 +75,28 @@ pub fn point_at_access_token(
     Ok(())
 }
 
+/// Ends the sign-in of a profile that is about to be deleted or replaced, after which nothing could revoke its tokens.
+pub async fn end_before_removal(profile: &str) -> Result<(), CommandError> {
+    let store = Store::locate()?;
+    if store.read_tokens(profile, TokenFile::SignIn)?.is_empty() {
+        return Ok(());
+    }
+
+    // A profile that has become unreadable must still be removable.
+    let settings = store.read(profile).and_then(|properties| super::settings(profile, &properties));
+    let has_ended = match settings {
+        Ok(Some(settings)) => SavedSignIn::new(store, profile, settings).end().await?,
+        Ok(None) | Err(_) => false,
+    };
+    if !has_ended {
+        note(&format!(
+            "warning: profile '{profile}' no longer names the provider of its tokens, so a copy of the refresh token \
+             would stay valid until it expires"
+        ));
+    }
+    Ok(())
+}
+
 /// Waits for a refresh that is in progress, and prevents further ones. The process is about to exit.
 pub fn finish_refreshing() {
     std::mem::forget(REFRESHING.lock());
@@ -91,8 +113,23 @@ impl SavedSignIn {
         self.write(tokens)
     }
 
+    /// Deletes the tokens, and revokes the refresh token at the provider. Returns whether there were any.
+    pub async fn end(&self) -> Result<bool, CommandError> {
+        let Some(tokens) = self.take()? else { return Ok(false) };
+
+        let revocation = async { Provider::discover(&self.settings).await?.revoke(&tokens).await };
+        if let Err(error) = revocation.await {
+            let reason = CommandError::from(error).message;
+            note(&format!(
+                "warning: a copy of the refresh token would stay valid until it expires: {reason}"
+            ));
+        }
+        note(&format!("profile '{}' is signed out", self.profile));
+        Ok(true)
+    }
+
     /// Deletes the tokens, and returns them.
-    pub fn take(&self) -> Result<Option<Tokens>, CommandError> {
+    fn take(&self) -> Result<Option<Tokens>, CommandError> {
         let _lock = self.store.lock_tokens(&self.profile)?;
         let tokens = self.read()?;
         self.store.delete_tokens(&self.profile)?;
