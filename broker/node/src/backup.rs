@@ -47,6 +47,7 @@ use crate::raft::{ControllerChannel, MetadataCache};
 use crate::replicas::{Logs, Remote, ReplicaManager};
 use expiry::Catalog;
 pub(crate) use last_point::await_last_point;
+pub(crate) use secrets::CIPHERTEXT_BYTES_MAX;
 use status::Report;
 use topic_restore::TopicRestores;
 

@@ -12,7 +12,7 @@ use super::manage::api_error;
 
 const NAME_BYTES_MAX: usize = 128;
 /// Twice the largest ConfigMap.
-const CIPHERTEXT_BYTES_MAX: usize = 2 << 20;
+pub(crate) const CIPHERTEXT_BYTES_MAX: usize = 2 << 20;
 
 impl<E: Env> Backup<E> {
     /// Returns the stored ciphertext for a read, and nothing for a write.

@@ -182,6 +182,10 @@ pub(crate) async fn access_secret<E: Env>(
         return failed!(AccessBackupSecretResponse, ErrorCode::InvalidRequest, NO_BUCKET);
     };
 
+    if request.is_write {
+        call.memory.keep_for_response(0);
+    }
+
     match Box::pin(backup.access_secret(request)).await {
         Ok(ciphertext) => AccessBackupSecretResponse { ciphertext, ..Default::default() },
         Err(error) => failed!(AccessBackupSecretResponse, error.code, error.message),

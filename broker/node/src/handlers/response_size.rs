@@ -12,6 +12,7 @@ use std::hash::Hash;
 use wire::{ApiKey, DecodeError, Decoder, ELEMENTS_MAX, Request, Shape};
 
 use super::write_txn_markers::MARKER_COUNT_MAX;
+use crate::backup::CIPHERTEXT_BYTES_MAX;
 use crate::network::{Demand, RequestMemoryShare};
 
 /// How often a response repeats the state that a request names repeatedly, where Apache Kafka has no limit.
@@ -89,6 +90,8 @@ fn demand(api: ApiKey, shape: Shape, bytes_max: usize) -> Option<Demand> {
         | ApiKey::ShareGroupDescribe
         | ApiKey::StreamsGroupDescribe
         | ApiKey::DescribeShareGroupOffsets => bytes + GROUP_READ_BYTES,
+        // The secret comes from the bucket, so many reads would be admitted before the first response is counted.
+        ApiKey::AccessBackupSecret => bytes + CIPHERTEXT_BYTES_MAX,
         _ => bytes,
     };
     Some(Demand {

@@ -20,6 +20,7 @@ mod restore;
 mod restore_faults;
 mod retention;
 mod revoked_users;
+mod secret_reads;
 mod stores;
 mod takeovers;
 mod topic_restore;
