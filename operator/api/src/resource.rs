@@ -133,6 +133,15 @@ impl AnyResource {
         };
         name_violation(&metadata.name).into_iter().chain(violations).collect()
     }
+
+    /// Validates a manifest. That also has the rules which the operator does not apply to a stored resource.
+    pub(crate) fn manifest_violations(&self) -> Vec<Violation> {
+        let mut violations = self.violations();
+        if let AnyResource::KafkaCluster(cluster) = self {
+            violations.extend(cluster.spec.admission_violations());
+        }
+        violations
+    }
 }
 
 /// The API server checks `metadata.name` itself, so this rule has no CEL counterpart.

@@ -101,6 +101,16 @@ pub(crate) fn validations<T>(rules: &[Rule<T>], transitions: &[Transition<T>]) -
     rules.chain(transitions).collect()
 }
 
+/// Rules that a stored resource may go on breaking, as `x-kubernetes-validations`. Their `oldSelf` is an optional, so the
+/// API server evaluates them at the creation too.
+pub(crate) fn admission_validations<T>(rules: &[Rule<T>]) -> Vec<Value> {
+    let mut all = validations(rules, &[]);
+    for validation in &mut all {
+        validation["optionalOldSelf"] = true.into();
+    }
+    all
+}
+
 /// One entry of `x-kubernetes-validations`.
 pub(crate) fn validation(field: &str, message: &str, cel: &str) -> Value {
     // With another reason the message would show the whole object, or nothing at all, as the invalid value.

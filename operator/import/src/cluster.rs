@@ -182,8 +182,14 @@ fn authorization(kafka: &Field<'_>) -> Value {
     let mut super_users = Vec::new();
     let mut seen = BTreeSet::new();
     for user in field.get("superUsers").items() {
-        if user.peek().as_str().is_some_and(|name| name.starts_with("User:")) {
+        let name = user.peek().as_str().unwrap_or_default();
+        if name.starts_with("User:") {
             user.dropped("Strimzi adds the prefix User: itself, so this entry made no client a super user");
+        } else if name.to_ascii_lowercase().starts_with("group:") {
+            user.needs_edit(
+                "a group cannot be a super user, so the entry is left out: give the group ACLs with a KafkaUser that \
+                 has principalType: Group",
+            );
         } else if seen.insert(user.take().to_string()) {
             super_users.push(user.take());
         }

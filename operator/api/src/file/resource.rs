@@ -87,7 +87,7 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
             );
         }
     };
-    let violations = resource.violations();
+    let violations = resource.manifest_violations();
     if violations.is_empty() { Ok(resource) } else { Err(place.errors(violations)) }
 }
 

@@ -65,7 +65,7 @@ impl Place {
 
         // An unknown field must not hide the broken rules.
         let resource = resource::read_known_fields(self, object_type);
-        for error in resource.iter().flat_map(|resource| self.errors(resource.violations())) {
+        for error in resource.iter().flat_map(|resource| self.errors(resource.manifest_violations())) {
             if !errors.contains(&error) {
                 errors.push(error);
             }

@@ -142,7 +142,7 @@ pub struct ListenerAuthentication {
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub groups_claim: Option<Vec<String>>,
     /// For `oauth`: the type that a token must have in its claim `typ` or `token_type`, or in the `typ` of its header.
-    /// `Bearer` refuses Keycloak's ID tokens, and `at+jwt` those of a provider that follows RFC 9068.
+    /// Use `at+jwt` for a provider that follows RFC 9068. A token that declares itself an ID token is refused, unless this is `ID`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 64))]
     pub token_type: Option<String>,
@@ -267,12 +267,13 @@ pub struct CaSource {
 /// Authorization of client requests.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = validations(rules::AUTHORIZATION, &[])))]
+#[schemars(extend("x-kubernetes-validations" = rules::authorization_validations()))]
 pub struct ClusterAuthorization {
     /// The authorizer.
     #[serde(rename = "type")]
     pub kind: ClusterAuthorizationType,
     /// Users that have every right, for example `admin` or `CN=admin`. The prefix `User:` is optional.
+    /// A group cannot be a super user.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 256)), extend("x-kubernetes-list-type" = "set"))]
     pub super_users: Vec<String>,

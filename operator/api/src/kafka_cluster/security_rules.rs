@@ -7,7 +7,7 @@ use super::{
     UserNamespace,
 };
 use crate::Violation;
-use crate::rule::{Rule, check};
+use crate::rule::{Rule, admission_validations, check, validations};
 
 pub(super) const NOT_A_SECRET_KEY: &str =
     "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'";
@@ -193,7 +193,7 @@ pub(super) const AUTHENTICATION: &[Rule<ListenerAuthentication>] = &[
     },
 ];
 
-pub(super) const AUTHORIZATION: &[Rule<ClusterAuthorization>] = &[
+const AUTHORIZATION: &[Rule<ClusterAuthorization>] = &[
     Rule {
         field: "superUsers",
         message: "ANONYMOUS and * cannot be super users, because every client would have every right: remove the \
@@ -215,6 +215,32 @@ pub(super) const AUTHORIZATION: &[Rule<ClusterAuthorization>] = &[
         },
     },
 ];
+
+/// The rules that a stored cluster may break until its `authorization` changes, so that they stop no running cluster.
+const NEW_AUTHORIZATION: &[Rule<ClusterAuthorization>] = &[Rule {
+    field: "superUsers",
+    message: "a group cannot be a super user, and Group:NAME would give every right to a user of that name: remove the \
+              entry, and give the group ACLs with a KafkaUser that has principalType: Group",
+    cel: "!has(self.superUsers) || self.superUsers.all(user, !user.matches('^(?i)group:')) || \
+          oldSelf.hasValue() && oldSelf.value() == self",
+    holds: |it| !it.super_users.iter().any(|user| user.to_ascii_lowercase().starts_with("group:")),
+}];
+
+/// The `x-kubernetes-validations` of `spec.authorization`.
+pub(super) fn authorization_validations() -> Vec<serde_json::Value> {
+    [validations(AUTHORIZATION, &[]), admission_validations(NEW_AUTHORIZATION)].concat()
+}
+
+impl KafkaClusterSpec {
+    /// Why no manifest may have this spec, although a stored cluster may keep it.
+    pub(crate) fn admission_violations(&self) -> Vec<Violation> {
+        let mut violations = Vec::new();
+        if let Some(authorization) = &self.authorization {
+            check(NEW_AUTHORIZATION, "spec.authorization", authorization, &mut violations);
+        }
+        violations
+    }
+}
 
 pub(super) const USER_NAMESPACE: &[Rule<UserNamespace>] = &[
     Rule {

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{ExternalMode, ExternalRegistry, KafkaExternalClusterSpec};
 use crate::kafka_mirror_link::{self, LinkAuthenticationType};
-use crate::rule::{Rule, Transition, check, validation, validations};
+use crate::rule::{Rule, Transition, admission_validations, check, validations};
 use crate::schema::{schema_of, schema_violations};
 use crate::{Violation, kafka_cluster, kafka_user};
 
@@ -79,14 +79,7 @@ pub(super) const REGISTRY: &[Rule<ExternalRegistry>] = &[
 
 /// The `x-kubernetes-validations` of the spec.
 pub(super) fn spec_validations() -> Vec<Value> {
-    let mut all = validations(SPEC, CHANGES);
-    for rule in CREATION {
-        // With this, the API server evaluates a rule that reads `oldSelf` at the creation too.
-        let mut creation = validation(rule.field, rule.message, rule.cel);
-        creation["optionalOldSelf"] = true.into();
-        all.push(creation);
-    }
-    all
+    [validations(SPEC, CHANGES), admission_validations(CREATION)].concat()
 }
 
 impl KafkaExternalClusterSpec {

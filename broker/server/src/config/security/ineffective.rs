@@ -35,11 +35,19 @@ pub(super) fn warnings(
     let setup = Setup { entries, listeners, config, sources };
     let of_keys = entries.properties.iter().filter_map(|(name, entry)| setup.warning(name, &entry.value));
     let super_users = config.authorizer.iter().flat_map(|authorizer| &authorizer.super_users);
-    let of_names = super_users.filter(|user| user.name() != user.name().trim()).map(|user| {
+    let of_names = super_users.clone().filter(|user| user.name() != user.name().trim()).map(|user| {
         format!("{} has {:?}, whose space is part of the name; remove it", own::SUPER_USERS, user.as_str())
     });
+    let of_groups =
+        super_users.filter(|user| user.is_group() || user.name().starts_with("Group:")).map(|user| {
+            format!(
+                "{} has {:?}, but a group cannot be a super user; remove it, and give the group ACLs",
+                own::SUPER_USERS,
+                user.as_str()
+            )
+        });
     let of_listeners = config.listeners.keys().flat_map(|listener| setup.weaker_than_it_appears(listener));
-    of_keys.chain(of_names).chain(of_listeners).collect()
+    of_keys.chain(of_names).chain(of_groups).chain(of_listeners).collect()
 }
 
 impl Setup<'_> {

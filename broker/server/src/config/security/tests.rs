@@ -242,6 +242,14 @@ fn a_unicode_space_is_part_of_a_super_users_name() {
 }
 
 #[test]
+fn a_group_among_the_super_users_gets_a_warning() {
+    for entry in ["Group:admins", "User:Group:admins"] {
+        let lines = format!("authorizer.class.name={AUTHORIZER}\nsuper.users=User:a;{entry}");
+        assert!(warnings("PLAINTEXT", &lines)[0].contains("a group cannot be a super user"), "{entry}");
+    }
+}
+
+#[test]
 fn a_jaas_file_counts_only_where_sasl_has_no_entry() {
     let path = tempfile::NamedTempFile::new().unwrap().into_temp_path();
     let users = |jaas: &str, lines: &str| {
