@@ -110,6 +110,10 @@ fn is_kept(field: &Field<'_>, scope: Scope, key: &str, value: &str, checks: &dyn
         "create.topic.policy.class.name" | "alter.config.policy.class.name" if !value.is_empty() => field.needs_edit(
             "Ottla loads no Java classes, so this policy is not enforced: declare its rules in spec.topicPolicies",
         ),
+        "client.quota.callback.class" if !value.is_empty() => field.needs_edit(
+            "Ottla loads no Java classes, so these quotas are not enforced: set quotas in each KafkaUser, or defaults \
+             with 'ottla quotas'",
+        ),
         "remote.storage.enable" if value.eq_ignore_ascii_case("true") => {
             field.changed(
                 "the KafkaCluster needs spec.remoteStorage, and the records that Kafka has tiered move only with a \

@@ -263,7 +263,7 @@ impl<'a> Field<'a> {
                 self.entries().iter().for_each(|(_, field)| field.report_unused())
             }
             Value::Array(_) if is_opened => self.items().iter().for_each(Self::report_unused),
-            _ => match hints::for_field(&self.path, self.value) {
+            _ => match hints::for_field(self.source.kind(), &self.path, self.value) {
                 Hint::NoEffect => self.omit(),
                 Hint::Dropped(reason) => self.dropped(reason),
                 Hint::NeedsEdit(advice) => self.needs_edit(advice),

@@ -11,7 +11,7 @@ pub(crate) enum Hint {
     NoEffect,
     /// A difference, with its reason.
     Dropped(&'static str),
-    /// Access, durability or scheduling differs.
+    /// Access, quotas, durability or scheduling differ.
     NeedsEdit(&'static str),
 }
 
@@ -76,7 +76,9 @@ const FIELDS: &[(&str, Hint)] = &[
     ("jmxTrans", Dropped("Ottla has no JMX: see docs/start/monitoring.md")),
     (
         "kafka.quotas",
-        Dropped("Ottla has no quota plug-ins: set quotas in each KafkaUser, or defaults with 'ottla quotas'"),
+        NeedsEdit(
+            "Ottla has no quota plug-ins: set quotas in each KafkaUser, or defaults with 'ottla quotas'",
+        ),
     ),
     ("kafkaExporter", METRICS),
     (
@@ -127,7 +129,17 @@ const FIELDS: &[(&str, Hint)] = &[
     ),
 ];
 
-pub(crate) fn for_field(path: &str, value: &Value) -> Hint {
+/// The fields within which every other one is part of a user's login, ACLs or quotas.
+const ACCESS_FIELDS: [&str; 3] = ["spec.authentication.", "spec.authorization.", "spec.quotas."];
+
+pub(crate) fn for_field(kind: &str, path: &str, value: &Value) -> Hint {
+    if kind == "KafkaUser" && ACCESS_FIELDS.iter().any(|parent| path.starts_with(parent)) {
+        return NeedsEdit(
+            "the import does not know this field, so the user may lack a restriction: correct or remove it, and import \
+             it again",
+        );
+    }
+
     let is_it = |name: &str| path.strip_suffix(name).is_some_and(|parent| parent.ends_with('.'));
     let is_off = *value == false
         || value.as_array().is_some_and(Vec::is_empty)

@@ -12,6 +12,7 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
         client_certificates::note_user(source, inventory);
     }
     note_credentials(&spec.get("authentication"), inventory);
+    note_pause(source);
 
     let authorization = spec.get("authorization");
     let acls = authorization.get("acls").items().iter().map(acl).collect();
@@ -27,6 +28,16 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
     ]);
     let spec = merged([metadata::cluster(source, inventory, "userOperator"), spec]);
     metadata::resource(source, "KafkaUser", source.name(), spec)
+}
+
+fn note_pause(source: &Source) {
+    let annotation = metadata::annotation(source, "strimzi.io/pause-reconciliation");
+    if annotation.flag() == Some(true) {
+        annotation.needs_edit(
+            "Strimzi does not apply this user's spec, but Ottla would: check that the user may have these credentials \
+             and ACLs, or remove it",
+        );
+    }
 }
 
 fn note_credentials(field: &Field<'_>, inventory: &Inventory<'_>) {

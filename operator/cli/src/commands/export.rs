@@ -1,9 +1,11 @@
 //! `ottla export`: prints the topics, users and groups of any Kafka as resources.
 //!
 //! It only reads, and only with Kafka's own APIs. Applying the output changes nothing in that cluster: what a resource
-//! cannot describe exactly is not declared at all, and is named instead.
+//! cannot describe exactly is not declared at all, and is named instead. Applied to another cluster, it allows nothing
+//! that this one denies.
 
 mod declared;
+mod denials;
 mod groups;
 pub mod manifest;
 #[cfg(test)]
@@ -29,10 +31,10 @@ use manifest::{Manifest, ManifestFormat, resource_names};
 /// Needs Describe and DescribeConfigs on the cluster, its topics and its groups. Passwords cannot be exported. What is
 /// left out is named on standard error, and in comments of the YAML.
 #[derive(Debug, Args)]
-#[command(after_help = "Exit code 3: something could not be read, or with --strict was left out.
+#[command(after_help = "Exit code 3: something could not be read, or an ACL, a quota or a user was left out.
 
 Examples:
-  ottla export --cluster legacy --command-config admin.properties > kafka.yaml
+  ottla export --cluster legacy --command-config admin.properties --exclude-user admin > kafka.yaml
   ottla export --cluster legacy --only users --exclude-user broker
   kubectl get kafkatopics.ottla.dev,kafkausers.ottla.dev,kafkagroups.ottla.dev -A -o yaml |
     ottla export --cluster main --not-in -")]
@@ -51,15 +53,12 @@ pub struct Export {
         default_value = "topics,users,groups"
     )]
     only: Vec<Part>,
-    /// A user to leave out, such as that of the brokers or of the operator; may be repeated
+    /// A user to leave out on purpose, such as this login or that of the brokers; may be repeated
     #[arg(long, value_name = "NAME")]
     exclude_user: Vec<String>,
     /// Leave out what these manifests declare for the cluster: a file, a directory, or - for standard input; may be repeated
     #[arg(long, value_name = "FILE")]
     not_in: Vec<PathBuf>,
-    /// Exit with 3 also if the cluster has something that no resource can express
-    #[arg(long)]
-    strict: bool,
     /// Output format
     #[arg(long = "as", value_enum, default_value_t)]
     format: ManifestFormat,
@@ -77,8 +76,10 @@ enum Part {
 struct Omissions {
     /// What the cluster did not reveal.
     unread: Vec<String>,
-    /// What no resource can express.
+    /// The topics, groups and configs that no resource can express.
     left_out: Vec<String>,
+    /// The ACLs, quotas and users that no resource can express, or not without allowing more.
+    access_left_out: Vec<String>,
     /// What is left out by design.
     notes: Vec<String>,
 }
@@ -121,7 +122,7 @@ pub async fn run(env: Machine, args: Export) -> CommandResult {
     lines.iter().for_each(|line| note(line));
     note(&format!("exported {}", counts.join(", ")));
 
-    let is_incomplete = !omissions.unread.is_empty() || (args.strict && !omissions.left_out.is_empty());
+    let is_incomplete = !omissions.unread.is_empty() || !omissions.access_left_out.is_empty();
     Ok(if is_incomplete { failure::DIFFERENT } else { 0 })
 }
 
@@ -141,16 +142,20 @@ impl Omissions {
     /// The manifest, unless Kubernetes would refuse it.
     fn accept(&mut self, subject: &str, manifest: Manifest) -> Option<Manifest> {
         let Some(refusal) = manifest.refusal() else { return Some(manifest) };
-        self.left_out.push(format!("{subject}: its resource would be refused ({refusal})"));
+        let left_out = if manifest.is_user() { &mut self.access_left_out } else { &mut self.left_out };
+        left_out.push(format!("{subject}: its resource would be refused ({refusal})"));
         None
     }
 
     /// One line for each omission, which is safe in a terminal and in a comment.
     fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        for (label, messages) in
-            [("not read", &self.unread), ("left out", &self.left_out), ("note", &self.notes)]
-        {
+        for (label, messages) in [
+            ("not read", &self.unread),
+            ("left out", &self.access_left_out),
+            ("left out", &self.left_out),
+            ("note", &self.notes),
+        ] {
             for message in messages {
                 lines.push(format!("{label}: {}", printable(message).replace(manifest::NOT_IN_YAML, " ")));
             }

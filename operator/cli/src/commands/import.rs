@@ -20,7 +20,7 @@ pub enum Import {
     /// Prints the new resources, and notes what behaves differently, on standard error and as comments. It
     /// changes nothing on Kubernetes and copies no records.
     #[command(
-        after_help = "Exit code 3: Ottla would refuse the result, or access, durability or scheduling would change.
+        after_help = "Exit code 3: Ottla would refuse the result, or access, quotas, durability or scheduling would change.
 
 Examples:
   ottla import strimzi -f kafka.yaml -f topics.yaml > ottla.yaml

@@ -27,7 +27,9 @@ fn an_export_passes_the_check_for_every_kind_of_principal() {
         home.run(&format!("ottla acls add --allow User:{name} --operation read --topic orders {admin}"), "");
     }
 
-    let export = home.run(&format!("ottla export --cluster main {admin}"), "");
+    let output = home.output(&format!("ottla export --cluster main {admin}"), "");
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    let export = String::from_utf8(output.stdout).unwrap();
     assert_eq!(export.matches("kind: KafkaUser").count(), exported.len(), "{export}");
     for name in left_out {
         let is_named = |line: &str| line.starts_with("# left out") && line.contains(&format!("User:{name}"));
@@ -36,4 +38,17 @@ fn an_export_passes_the_check_for_every_kind_of_principal() {
 
     fs::write(home.path("export.yaml"), export).unwrap();
     home.run("ottla check -f cluster.yaml -f export.yaml", "");
+
+    let exclusions = left_out.map(|name| format!("--exclude-user {name}")).join(" ");
+    let on_purpose = format!("ottla export --cluster main {exclusions} {admin}");
+    home.run(&format!("ottla users set app {admin}"), "password\n");
+    let export = home.run(&on_purpose, "");
+    assert_eq!(export.matches("expectsPassword: true").count(), 1, "{export}");
+    fs::write(home.path("export.yaml"), export).unwrap();
+    home.run("ottla check -f cluster.yaml -f export.yaml", "");
+
+    home.run(&format!("ottla acls add --deny User:* --operation read --topic o --prefix {admin}"), "");
+    let output = home.output(&on_purpose, "");
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    assert!(!String::from_utf8_lossy(&output.stdout).contains("authorization:"), "{output:?}");
 }

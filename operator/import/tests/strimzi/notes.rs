@@ -2,6 +2,8 @@
 
 use super::*;
 
+const READ_RULE: &str = "resource: {type: topic, name: a}, operations: [Read]";
+
 fn nodes() -> String {
     pool("nodes", 1, "broker, controller", "")
 }
@@ -35,6 +37,7 @@ fn lost_access_durability_or_scheduling_needs_an_edit() {
         kafka(&format!("authentication: {{{fields}}}"), "", "") + &nodes()
     };
     let cluster = |fields: &str| kafka("", fields, "") + &nodes();
+    let user = |spec: &str| document("KafkaUser", "app", spec);
     let storage =
         |more: &str| kafka("", "", "") + &nodes().replace("size: 1Gi", &format!("size: 1Gi, {more}"));
     let connector = |config: &str| mirror_maker(&format!("sourceConnector: {{config: {{{config}}}}}"), "");
@@ -47,6 +50,19 @@ fn lost_access_durability_or_scheduling_needs_an_edit() {
         ),
         (cluster("config: {principal.builder.class: com.example.Builder}"), "builder.class"),
         (cluster("config: {log.retention.ms: '${env:RETENTION}'}"), "retention.ms"),
+        (cluster("authorization: {type: simple, superUsers: [a, 'Group:admins']}"), "superUsers[1]"),
+        (cluster("quotas: {type: kafka, producerByteRate: 1}"), "kafka.quotas"),
+        (cluster("config: {client.quota.callback.class: com.example.Quotas}"), "callback.class"),
+        (user("quotas: {producerBytesRate: 1}"), "producerBytesRate"),
+        (user("authorization: {type: simple, rules: [{type: deny}]}"), "rules"),
+        (
+            user(&format!("authorization: {{type: simple, acls: [{{{READ_RULE}, hosts: [192.0.2.1]}}]}}")),
+            "hosts",
+        ),
+        (
+            user("").replace("labels:", "annotations: {strimzi.io/pause-reconciliation: 'true'}, labels:"),
+            "pause-reconciliation",
+        ),
         (cluster("tieredStorage: {type: custom}"), "tieredStorage"),
         (cluster("tolerations: [{key: a}]"), "tolerations"),
         (

@@ -52,7 +52,8 @@ pub(super) fn round_trip(external: &mut ExternalCluster<'_>) -> Result<()> {
     external.kafka_has("quotas list", "batch")?;
 
     external.without_writes(|external| {
-        let exported = export(external, LOGIN, &[])?.success("ottla export")?;
+        let exported = export(external, LOGIN)?;
+        ensure!(exported.status.code() == Some(3), "ACLs and quotas are left out, but: {}", exported.text());
         expect_named(
             &exported,
             &[
@@ -66,10 +67,6 @@ pub(super) fn round_trip(external: &mut ExternalCluster<'_>) -> Result<()> {
                 "User:ottla is this login",
             ],
         )?;
-        ensure!(
-            export(external, LOGIN, &["--strict"])?.status.code() == Some(3),
-            "--strict accepts omissions"
-        );
 
         let file = external.context.scratch("export")?.join("kafka.yaml");
         fs::write(&file, &exported.stdout)?;
@@ -94,7 +91,7 @@ pub(super) fn missing_permissions(external: &mut ExternalCluster<'_>) -> Result<
     external.admin("acls add --allow exporter --topic only-listed --operation describe")?;
     external.kafka_has("acls list", "only-listed")?;
 
-    let exported = export(external, "exporter", &[])?;
+    let exported = export(external, "exporter")?;
     ensure!(exported.status.code() == Some(3), "{}", exported.text());
     ensure!(
         exported.stdout.matches("\nkind: ").count() == 1 && exported.stdout.contains("\"readable\""),
@@ -121,7 +118,7 @@ fn expect_named(exported: &Output, omissions: &[&str]) -> Result<()> {
     Ok(())
 }
 
-fn export(external: &ExternalCluster<'_>, user: &str, options: &[&str]) -> Result<Output> {
+fn export(external: &ExternalCluster<'_>, user: &str) -> Result<Output> {
     let dir = external.context.scratch("login")?;
     fs::write(dir.join("ca.pem"), &external.kafka.ca.certificate)?;
     let properties = format!(
@@ -134,7 +131,6 @@ fn export(external: &ExternalCluster<'_>, user: &str, options: &[&str]) -> Resul
     Ottla::new(external.context)?
         .args(["export", "--cluster", LEGACY, "--command-config=client.properties"])
         .bootstrap_server(&external.kafka.scram_address())
-        .args(options)
         .current_dir(dir)
         .output()
 }

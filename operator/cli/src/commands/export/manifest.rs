@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 /// The characters that a YAML file must not contain, apart from control characters.
 pub const NOT_IN_YAML: [char; 3] = ['\u{feff}', '\u{fffe}', '\u{ffff}'];
 
+const USER: &str = "KafkaUser";
 const GROUP: &str = "KafkaGroup";
 const NAME_BYTES_MAX: usize = 253;
 
@@ -38,11 +39,15 @@ impl Manifest {
     }
 
     pub fn user(name: &str, spec: Value) -> Self {
-        Self { kind: "KafkaUser", name_field: "userName", kafka_name: name.to_owned(), spec }
+        Self { kind: USER, name_field: "userName", kafka_name: name.to_owned(), spec }
     }
 
     pub fn group(id: &str, spec: Value) -> Self {
         Self { kind: GROUP, name_field: "groupId", kafka_name: id.to_owned(), spec }
+    }
+
+    pub(super) fn is_user(&self) -> bool {
+        self.kind == USER
     }
 
     /// The whole name in Kafka, which tells the user `app` from `CN=app` and from `Group:app`.

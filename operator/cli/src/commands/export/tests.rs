@@ -1,8 +1,9 @@
 //! The names and texts of exported resources, and what is left out. The stage `external-clusters` applies them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use client::{ConfigEntry, ConfigSource};
+use security::Principal;
 use security::acl::{Acl, Operation, PatternType, Permission, ResourceType};
 use serde_json::{Value, json};
 
@@ -27,14 +28,91 @@ fn export_user(name: &str, acls: Vec<Acl>, request_percentage: f64) -> (Value, S
     let user = User {
         acls: acls.into_iter().collect(),
         quotas: [("request_percentage".to_owned(), request_percentage)].into(),
+        ..User::default()
     };
     let mut omissions = Omissions::default();
-    let manifest = users::manifest(name, &user, &mut omissions);
+    let manifest =
+        users::manifests(&[(Principal::user(name), user)].into(), &BTreeSet::new(), &mut omissions).pop();
 
     let text =
         manifest.map(|manifest| manifest.print("app", "legacy", ManifestFormat::Yaml)).unwrap_or_default();
     assert!(!text.replace('\n', "").contains(admin::terminal::is_unsafe), "{text:?}");
     (api::from_yaml::<Value>(&text).unwrap()["spec"].take(), omissions.lines().join("\n"))
+}
+
+fn export_acls(acls: &[Acl]) -> (Vec<Manifest>, Omissions) {
+    let mut users = BTreeMap::<Principal, User>::new();
+    for acl in acls {
+        users.entry(Principal::parse(&acl.principal).unwrap()).or_default().acls.insert(acl.clone());
+    }
+
+    let mut omissions = Omissions::default();
+    let manifests = users::manifests(&users, &acls.iter().cloned().collect(), &mut omissions);
+    (manifests, omissions)
+}
+
+/// The names of the principals whose ACLs are exported. Each of `acls` is `PERMISSION PRINCIPAL OPERATION TOPIC HOST`,
+/// and a topic that ends with a dot is a prefix.
+fn exported(acls: &[&str]) -> Vec<String> {
+    let parse = |text: &&str| {
+        let [permission, principal, operation, topic, host] =
+            Vec::from_iter(text.split(' ')).try_into().unwrap();
+        Acl {
+            permission: permission.parse().unwrap(),
+            principal: principal.to_owned(),
+            operation: operation.parse().unwrap(),
+            pattern_type: if topic.ends_with('.') { PatternType::Prefixed } else { PatternType::Literal },
+            host: host.to_owned(),
+            ..read_acl(topic)
+        }
+    };
+
+    let (manifests, _) = export_acls(&Vec::from_iter(acls.iter().map(parse)));
+    manifests.into_iter().map(|manifest| manifest.kafka_name).collect()
+}
+
+#[test]
+fn an_allow_is_left_out_with_the_deny_that_limits_it() {
+    let allow = "ALLOW User:app READ hr. 10.0.0.0/8";
+
+    for deny in [
+        "DENY User:* READ hr.salaries *",
+        "DENY User:* ALL * *",
+        "DENY User:* DESCRIBE hr.board. *",
+        "DENY User:* READ hr. ::ffff:10.0.0.1",
+        "DENY User:* READ hr. 10.1.0.0/16",
+        "DENY Group:interns READ hr.salaries client.example.com",
+    ] {
+        assert_eq!(exported(&[allow, deny]), [""; 0], "{deny}");
+    }
+
+    for unrelated in [
+        "DENY User:* WRITE hr.salaries *",
+        "DENY User:* READ shop. *",
+        "DENY User:* READ hr *",
+        "DENY User:* READ hr. 192.0.2.1",
+        "DENY User:ANONYMOUS READ hr. *",
+        "ALLOW User:* READ hr. *",
+    ] {
+        assert_eq!(exported(&[allow, unrelated]), ["app"], "{unrelated}");
+    }
+
+    let denials = ["DENY User:* READ hr.salaries *", "DENY User:app READ hr.salaries *"];
+    assert_eq!(exported(&[allow, denials[0], denials[1]]), ["app"], "the user has the denial itself");
+}
+
+#[test]
+fn the_denials_of_a_user_that_is_left_out_take_the_acls_of_groups_with_them() {
+    let mut acls = vec![
+        "ALLOW User:app READ hr. *",
+        "DENY User:app READ shop.cards *",
+        "ALLOW Group:sales READ shop. *",
+        "ALLOW User:till READ shop. *",
+    ];
+    assert_eq!(exported(&acls), ["sales", "app", "till"]);
+
+    acls.push("DENY User:* READ hr.salaries *");
+    assert_eq!(exported(&acls), ["till"]);
 }
 
 #[test]
@@ -139,8 +217,7 @@ fn a_hidden_config_is_ignored_instead_of_emptied() {
 fn the_acls_of_a_group_get_a_resource_beside_the_user_of_that_name() {
     let acls =
         ["Group:app", "Group:*"].map(|group| Acl { principal: group.to_owned(), ..read_acl("orders") });
-    let mut omissions = Omissions::default();
-    let mut manifests = users::group_manifests(acls.into(), &mut omissions);
+    let (mut manifests, omissions) = export_acls(&acls);
 
     assert_eq!(manifests.len(), 1);
     assert_eq!(manifests[0].spec["principalType"], "Group");

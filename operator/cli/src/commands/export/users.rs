@@ -1,7 +1,7 @@
 //! ACLs and quotas as `KafkaUser`s.
 //!
 //! A resource owns all ACLs of its principal or none, and likewise its quotas, so each is declared only if it is
-//! complete. No resource declares a password.
+//! complete, and allows no more than Kafka does now. No resource declares a password.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,15 +14,18 @@ use security::acl::{Acl, AclFilter};
 use security::{Principal, service_account};
 use serde_json::{Value, json};
 
+use super::denials::{self, Widening};
 use super::{Manifest, Omissions};
 
 type Quotas = BTreeMap<String, f64>;
 
-/// What Kafka has for one user, apart from passwords.
+/// What Kafka has for one user or group.
 #[derive(Default)]
 pub(super) struct User {
     pub(super) acls: BTreeSet<Acl>,
     pub(super) quotas: Quotas,
+    /// The SCRAM mechanisms for which it has a password.
+    pub(super) mechanisms: Vec<String>,
 }
 
 pub(super) async fn read(
@@ -38,85 +41,152 @@ pub(super) async fn read(
     let mut acls = omissions.read("the ACLs", "Describe on the cluster", acls).unwrap_or_default();
     acls.retain(|acl, _| !user_of(acl).is_some_and(|name| declared.contains(name)));
 
-    let suspended = acls.iter().filter(|(_, standing)| **standing == Standing::Suspended);
-    for principal in BTreeSet::from_iter(suspended.map(|(acl, _)| &acl.principal)) {
-        omissions.notes.push(format!(
-            "the ACLs of {principal} are suspended since a restore, and may have been revoked: applying its resource puts \
-             them in force"
-        ));
-    }
-    let (group_acls, acls): (BTreeSet<Acl>, _) =
-        acls.into_keys().partition(|acl| acl.principal.starts_with("Group:"));
-
     let quotas = client.describe_client_quotas().await;
     let quotas = omissions.read("the quotas", "DescribeConfigs on the cluster", quotas).unwrap_or_default();
 
     let passwords = client.describe_scram_credentials().await;
-    let mut passwords = omissions
+    let passwords = omissions
         .read("which users have passwords", "Describe on the cluster", passwords)
         .unwrap_or_default();
 
-    let mut users = by_user(acls, quotas, omissions);
-    users.retain(|name, _| !declared.contains(name));
-    passwords.retain(|name, _| !declared.contains(name));
-    for name in excluded {
-        let name = name.strip_prefix("User:").unwrap_or(name);
-        let had_password = passwords.remove(name).is_some();
-        let effect = if users.remove(name).is_some() || had_password {
-            "is excluded"
-        } else {
-            "of --exclude-user was not found"
-        };
-        omissions.notes.push(format!("User:{name} {effect}"));
+    let mut users = by_principal(acls.keys(), quotas, omissions);
+    for (name, credentials) in passwords {
+        let mechanisms = credentials.keys().map(ToString::to_string).collect();
+        users.entry(Principal::user(&name)).or_default().mechanisms = mechanisms;
+    }
+    for name in declared {
+        users.remove(&Principal::user(name));
     }
 
-    if let Some(Sasl::Plain { user, .. } | Sasl::Scram { user, .. }) = &client.config().connection.sasl {
-        users.remove(user);
-        passwords.remove(user);
-        omissions
-            .notes
-            .push(format!("User:{user} is this login, and gets no resource that could lock it out"));
-    } else if !users.is_empty() && excluded.is_empty() {
-        omissions
-            .notes
-            .push("the principal of this login is not known: leave it out with --exclude-user".to_owned());
-    }
-
+    exclude(&mut users, excluded, omissions);
+    leave_out_login(&mut users, client, excluded, omissions);
     for name in super_users(client).await {
-        if users.remove(&name).is_some() {
-            omissions.left_out.push(format!(
-                "the ACLs and quotas of User:{name}: it is a super user, which a KafkaUser can own only with \
+        if users.remove(&Principal::user(&name)).is_some() {
+            omissions.access_left_out.push(format!(
+                "User:{name}: it is a super user, which a KafkaUser can own only with \
                  spec.authorization.allowSuperUserResources"
             ));
         }
     }
+    leave_out_suspended(&mut users, &acls, omissions);
 
-    for (name, credentials) in passwords {
-        let mechanisms = Vec::from_iter(credentials.keys().map(ToString::to_string)).join(", ");
-        omissions.notes.push(format!(
-            "User:{name} keeps its password ({mechanisms}), which Kafka does not reveal: before a move, give it to a \
-             KafkaUser in spec.authentication.password"
-        ));
-    }
-
-    let mut manifests =
-        Vec::from_iter(users.iter().filter_map(|(name, user)| manifest(name, user, omissions)));
-    manifests.extend(group_manifests(group_acls, omissions));
-    manifests
+    manifests(&users, &acls.into_keys().collect(), omissions)
 }
 
-pub(super) fn group_manifests(acls: BTreeSet<Acl>, omissions: &mut Omissions) -> Vec<Manifest> {
-    let mut groups = BTreeMap::<Principal, User>::new();
-    for acl in acls {
-        let group = Principal::parse(&acl.principal).expect("it starts with Group:");
-        groups.entry(group).or_default().acls.insert(acl);
+/// The resources of `users`. `acls` also has those of the principals that get no resource.
+pub(super) fn manifests(
+    users: &BTreeMap<Principal, User>,
+    acls: &BTreeSet<Acl>,
+    omissions: &mut Omissions,
+) -> Vec<Manifest> {
+    let mut manifests = BTreeMap::new();
+    let mut with_acls = BTreeSet::new();
+    for (principal, user) in users {
+        let Some(manifest) = manifest(principal, user, omissions) else { continue };
+        if !manifest.spec["authorization"].is_null() {
+            with_acls.insert(principal.to_string());
+        }
+        manifests.insert(principal, manifest);
     }
 
-    let manifest = |(group, parts): (&Principal, &User)| {
-        let bare = Manifest::user(group.name(), json!({"principalType": "Group"}));
-        with_parts(bare, group, parts, omissions)
+    let widenings = denials::widenings(acls, &with_acls);
+    for (principal, manifest) in &mut manifests {
+        let Some(Widening { allow, deny }) = widenings.get(principal.as_str()) else { continue };
+        omissions.access_left_out.push(format!(
+            "all ACLs of {principal}: '{allow}' would allow more without '{deny}', which has no resource; add the same \
+             DENY for {principal}, and export again"
+        ));
+        if let Some(spec) = manifest.spec.as_object_mut() {
+            spec.remove("authorization");
+        }
+    }
+
+    let declares_something = |manifest: &Manifest| {
+        ["authorization", "quotas", "expectsPassword"].iter().any(|field| !manifest.spec[field].is_null())
     };
-    groups.iter().filter_map(manifest).collect()
+    manifests.into_values().filter(declares_something).collect()
+}
+
+fn by_principal<'a>(
+    acls: impl Iterator<Item = &'a Acl>,
+    quotas: BTreeMap<QuotaEntity, Quotas>,
+    omissions: &mut Omissions,
+) -> BTreeMap<Principal, User> {
+    let mut users = BTreeMap::<Principal, User>::new();
+    for acl in acls {
+        match Principal::parse(&acl.principal).filter(|_| user_of(acl).is_some()) {
+            Some(principal) => drop(users.entry(principal).or_default().acls.insert(acl.clone())),
+            None => omissions.access_left_out.push(without_principal(acl)),
+        }
+    }
+
+    for (entity, rates) in quotas {
+        if let Some(name) = entity.0.values().flatten().find(|name| entity == QuotaEntity::user(name)) {
+            users.entry(Principal::user(name)).or_default().quotas = rates;
+        } else {
+            let rates = Vec::from_iter(rates.iter().map(|(key, rate)| format!("{key}={rate}"))).join(", ");
+            omissions.access_left_out.push(format!(
+                "the quotas of {entity} ({rates}): a KafkaUser has only those of one named user"
+            ));
+        }
+    }
+    users
+}
+
+fn without_principal(acl: &Acl) -> String {
+    format!("the ACL '{acl}': no KafkaUser can have this principal")
+}
+
+fn exclude(users: &mut BTreeMap<Principal, User>, excluded: &[String], omissions: &mut Omissions) {
+    for name in excluded {
+        let principal = Principal::user(name.strip_prefix("User:").unwrap_or(name));
+        let effect = if users.remove(&principal).is_some() {
+            "is excluded"
+        } else {
+            "of --exclude-user was not found"
+        };
+        omissions.notes.push(format!("{principal} {effect}"));
+    }
+}
+
+fn leave_out_login(
+    users: &mut BTreeMap<Principal, User>,
+    client: &Client<Machine>,
+    excluded: &[String],
+    omissions: &mut Omissions,
+) {
+    let Some(Sasl::Plain { user, .. } | Sasl::Scram { user, .. }) = &client.config().connection.sasl else {
+        if !users.is_empty() && excluded.is_empty() {
+            let note = "the principal of this login is not known: leave it out with --exclude-user";
+            omissions.notes.push(note.to_owned());
+        }
+        return;
+    };
+
+    let line = format!("User:{user} is this login, and gets no resource that could lock it out");
+    let own = users.remove(&Principal::user(user)).unwrap_or_default();
+    if own.acls.is_empty() && own.quotas.is_empty() {
+        omissions.notes.push(line);
+    } else {
+        omissions.access_left_out.push(format!("{line}; to confirm that, add --exclude-user {user}"));
+    }
+}
+
+/// A resource would put suspended ACLs in force, and they may have been revoked.
+fn leave_out_suspended(
+    users: &mut BTreeMap<Principal, User>,
+    acls: &BTreeMap<Acl, Standing>,
+    omissions: &mut Omissions,
+) {
+    for (principal, user) in users {
+        if user.acls.iter().any(|acl| acls[acl] == Standing::Suspended) {
+            user.acls.clear();
+            omissions.access_left_out.push(format!(
+                "all ACLs of {principal}: some are suspended, and may have been revoked; declare by hand those of \
+                 `ottla acls list` that it may have"
+            ));
+        }
+    }
 }
 
 /// The super users, as far as they are revealed. Only Ottla does that, and only to a login that may alter the cluster.
@@ -128,65 +198,27 @@ async fn super_users(client: &Client<Machine>) -> BTreeSet<String> {
     client.describe_privileged_users(broker).await.unwrap_or_default().super_users
 }
 
-fn by_user(
-    acls: BTreeSet<Acl>,
-    quotas: BTreeMap<QuotaEntity, Quotas>,
-    omissions: &mut Omissions,
-) -> BTreeMap<String, User> {
-    let mut users = BTreeMap::<String, User>::new();
-    for acl in acls {
-        if let Some(name) = acl.principal.strip_prefix("User:").filter(|name| !existing::is_reserved(name)) {
-            users.entry(name.to_owned()).or_default().acls.insert(acl);
-        } else {
-            omissions.left_out.push(format!("the ACL '{acl}': no KafkaUser can have this principal"));
-        }
-    }
-
-    for (entity, rates) in quotas {
-        let name = entity.0.values().flatten().find(|name| entity == QuotaEntity::user(name));
-        if let Some(name) = name.filter(|name| !existing::is_reserved(name)) {
-            users.entry(name.clone()).or_default().quotas = rates;
-        } else {
-            let rates = Vec::from_iter(rates.iter().map(|(key, rate)| format!("{key}={rate}"))).join(", ");
-            omissions.left_out.push(format!(
-                "the quotas of {entity} ({rates}): a KafkaUser has only those of one named user"
-            ));
-        }
-    }
-    users
-}
-
-/// The resource of a user; `None` if it could declare nothing.
-pub(super) fn manifest(name: &str, user: &User, omissions: &mut Omissions) -> Option<Manifest> {
-    // A cluster that accepts ServiceAccounts reserves the name, and an external one refuses the type `service-account`.
-    if name.starts_with(service_account::PREFIX) {
-        omissions.left_out.push(format!(
-            "the ACLs and quotas of User:{name}: only a KafkaUser of the type service-account, in the ServiceAccount's \
-             namespace, can have them"
+/// The resource of a user or group, with the parts that it can declare; `None` if the principal cannot have one.
+fn manifest(principal: &Principal, user: &User, omissions: &mut Omissions) -> Option<Manifest> {
+    let mut manifest = bare_manifest(principal, user, omissions)?;
+    if !user.mechanisms.is_empty() {
+        manifest.spec["expectsPassword"] = json!(true);
+        omissions.notes.push(format!(
+            "{principal} keeps its password ({}), which Kafka does not reveal: in another cluster, its resource needs \
+             spec.authentication",
+            user.mechanisms.join(", ")
         ));
-        return None;
     }
 
-    with_parts(bare_manifest(name), &Principal::user(name), user, omissions)
-}
-
-/// Adds the ACLs and the quotas to a resource that only names their principal.
-fn with_parts(
-    bare: Manifest,
-    principal: &Principal,
-    user: &User,
-    omissions: &mut Omissions,
-) -> Option<Manifest> {
-    let bare = omissions.accept(principal.as_str(), bare)?;
-
-    let mut manifest = bare.clone();
     let mut declare = |noun: &str, field: &str, value: Result<Value, String>| {
         let subject = format!("all {noun} of {principal}");
         let mut extended = manifest.clone();
         match value {
             Ok(value) => extended.spec[field] = value,
             Err(part) => {
-                return omissions.left_out.push(format!("{subject}: a KafkaUser cannot express {part}"));
+                return omissions
+                    .access_left_out
+                    .push(format!("{subject}: a KafkaUser cannot express {part}"));
             }
         }
         if let Some(extended) = omissions.accept(&subject, extended) {
@@ -201,14 +233,39 @@ fn with_parts(
     if !user.quotas.is_empty() {
         declare("quotas", "quotas", existing::quotas(&user.quotas).map(|quotas| json!(quotas)));
     }
-    (manifest.spec != bare.spec).then_some(manifest)
+    Some(manifest)
 }
 
-/// A plain common name gets the type `tls-external`, the only one that can later become `tls`.
-fn bare_manifest(name: &str) -> Manifest {
-    let with_certificate =
-        |common_name| Manifest::user(common_name, json!({"authentication": {"type": "tls-external"}}));
-    let manifest =
-        name.strip_prefix("CN=").map(with_certificate).filter(|manifest| manifest.refusal().is_none());
-    manifest.unwrap_or_else(|| Manifest::user(name, json!({})))
+/// The resource that only names the principal.
+fn bare_manifest(principal: &Principal, user: &User, omissions: &mut Omissions) -> Option<Manifest> {
+    let name = principal.name();
+    if principal.is_group() {
+        return omissions.accept(principal.as_str(), Manifest::user(name, json!({"principalType": "Group"})));
+    }
+
+    if existing::is_reserved(name) {
+        omissions.access_left_out.extend(user.acls.iter().map(without_principal));
+        if !user.quotas.is_empty() {
+            omissions
+                .access_left_out
+                .push(format!("the quotas of {principal}: no KafkaUser can have this principal"));
+        }
+        return None;
+    }
+
+    // A cluster that accepts ServiceAccounts reserves the name, and an external one refuses the type `service-account`.
+    if name.starts_with(service_account::PREFIX) {
+        omissions.access_left_out.push(format!(
+            "the ACLs and quotas of {principal}: only a KafkaUser of the type service-account, in the ServiceAccount's \
+             namespace, can have them"
+        ));
+        return None;
+    }
+
+    // A plain common name gets the type `tls-external`, the only one that can later become `tls`.
+    let common_name = name.strip_prefix("CN=").filter(|_| user.mechanisms.is_empty());
+    let with_certificate = common_name
+        .map(|common_name| Manifest::user(common_name, json!({"authentication": {"type": "tls-external"}})))
+        .filter(|manifest| manifest.refusal().is_none());
+    with_certificate.or_else(|| omissions.accept(principal.as_str(), Manifest::user(name, json!({}))))
 }
