@@ -14,8 +14,10 @@ use client::{Client, ClientError, QuotaEntity, ScramChange, Standing, StoredCred
 use env::Env;
 use model::ErrorCode;
 use plan::kinds::unmanaged::{StoredAccess, user_of};
+use plan::kinds::users::claims::ClaimChange;
 use plan::kinds::users::{Account, Changes, ITERATIONS};
 use security::acl::{Acl, AclFilter, Permission};
+use security::claims::{Revocation, USER_PREFIX};
 use security::quota::QuotaKind;
 use security::scram::ScramMechanism;
 
@@ -105,15 +107,18 @@ impl Catalog {
     }
 }
 
-/// All passwords and ACLs of a cluster.
+/// All passwords, ACLs and owners of a cluster's users.
 ///
 /// # Errors
 /// A request failed.
 pub async fn stored_access<E: Env>(client: &Client<E>) -> Result<StoredAccess, ClientError> {
-    let mut stored = StoredAccess::default();
+    let mut stored = StoredAccess { owners: owners(client).await?, ..StoredAccess::default() };
     for (user, credentials) in client.describe_stored_credentials().await? {
         if credentials.values().any(|(_, standing)| *standing == Standing::Suspended) {
             stored.suspended.insert(user.clone());
+        }
+        if credentials.values().any(|(iterations, _)| *iterations == ITERATIONS) {
+            stored.with_resource_password.insert(user.clone());
         }
         stored.with_password.insert(user);
     }
@@ -127,6 +132,51 @@ pub async fn stored_access<E: Env>(client: &Client<E>) -> Result<StoredAccess, C
         Err(error) => return Err(error),
     }
     Ok(stored)
+}
+
+/// The entries of users among the resource owners.
+///
+/// # Errors
+/// The request failed.
+pub async fn owners<E: Env>(client: &Client<E>) -> Result<BTreeMap<String, String>, ClientError> {
+    client.describe_resource_owners(USER_PREFIX).await
+}
+
+/// Changes what Kafka records of a principal, and returns whether the brokers have taken that. Those of 0.5.0 revoke no
+/// tokens, refuse a suspension, and without a bucket store no owners.
+///
+/// # Errors
+/// The request failed for another reason.
+pub async fn record<E: Env>(client: &Client<E>, change: &ClaimChange) -> Result<bool, ClientError> {
+    let ClaimChange { entry, revocation, refusals } = change;
+    let outcome = match client.alter_user_owner(entry, *revocation, refusals).await {
+        Err(error) if error.is_refusal() && *revocation == Revocation::Tokens => {
+            client.alter_user_owner(entry, Revocation::Nothing, refusals).await
+        }
+        outcome => outcome,
+    };
+    match outcome {
+        Err(error) if error.is_refusal() => Ok(false),
+        outcome => outcome.map(|()| true),
+    }
+}
+
+/// Deletes what gives a principal access among its `parts`, in a cluster that cannot suspend it. DENYs and quotas stay.
+///
+/// # Errors
+/// A request failed, or the brokers have no authorizer.
+pub async fn revoke<E: Env>(
+    client: &Client<E>,
+    principal: &Principal,
+    parts: &[UserPart],
+) -> Result<(), ClientError> {
+    if parts.contains(&UserPart::Credentials) {
+        delete(client, principal, &[UserPart::Credentials]).await?;
+    }
+    if parts.contains(&UserPart::Acls) {
+        client.delete_acls(&[AclFilter { permission: Permission::Allow, ..acls_of(principal) }]).await?;
+    }
+    Ok(())
 }
 
 fn suspended(acls: &BTreeMap<Acl, Standing>) -> impl Iterator<Item = &Acl> {

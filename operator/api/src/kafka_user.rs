@@ -21,7 +21,7 @@ pub(crate) use rules::{QUOTAS, SECRET_KEY_REF, USER, USER_CHANGES, violations};
 pub use status::{IssuedCertificate, KafkaUserStatus, UserPart};
 
 /// Desired state of a Kafka user.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::SPEC, &[])))]
 pub struct KafkaUserSpec {
@@ -49,6 +49,10 @@ pub struct KafkaUserSpec {
     /// for a user of a `kerberos` or `oauth` listener.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authentication: Option<UserAuthentication>,
+    /// If true, the user logs in with a SCRAM password that is set by other means, and is not ready while Kafka has
+    /// none. `ottla export` sets it, because it cannot export a password. It has no effect beside `authentication`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expects_password: Option<bool>,
     /// All ACLs of the user. Without it, the operator does not manage the user's ACLs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authorization: Option<UserAuthorization>,
@@ -67,6 +71,10 @@ pub struct KafkaUserSpec {
     /// and replaces those that this spec declares. It has an effect only in the cluster's own namespace.
     #[serde(default)]
     pub adopt: bool,
+    /// With `Retain`, deleting the resource releases the user from Git: it keeps its password, certificates, ACLs and
+    /// quotas. It has an effect only in the cluster's own namespace. Defaults to `Delete`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deletion_policy: Option<crate::DeletionPolicy>,
 }
 
 /// What a `KafkaUser` stands for.

@@ -53,6 +53,8 @@ pub(crate) struct LocalCluster {
     network: Network,
     /// The port of its schema registry, if that is enabled.
     registry_port: Option<u16>,
+    /// When it was started, in milliseconds since 1970. The claims of its users are confirmed for that time.
+    started_ms: i64,
     /// Its data directory.
     pub(crate) path: PathBuf,
     pub(crate) nodes: Vec<Node>,
@@ -158,13 +160,15 @@ impl LocalCluster {
             specs[index].config.insert(EXTRA_PORTS_KEY.to_owned(), declared.join(","));
         }
 
+        let started_ms = env.wall_clock().0;
         let mut nodes = Vec::new();
         for (((id, dir), ports), spec) in ids.iter().zip(dirs).zip(ports).zip(&mut specs) {
             let audit_file = dir.log().with_file_name(AUDIT_FILE);
             spec.config.insert(render::AUDIT_FILE_KEY.to_owned(), audit_file.display().to_string());
 
             let facts = facts(*id, &dir, &ports, &controllers, &security, &network).map_err(render_error)?;
-            let facts = LocalFacts { rack: spec.rack.as_ref().map(|_| zone(*id).to_owned()), ..facts };
+            let rack = spec.rack.as_ref().map(|_| zone(*id).to_owned());
+            let facts = LocalFacts { rack, started_ms: Some(started_ms), ..facts };
             let text =
                 render::server_properties(spec, &facts).map_err(|error| render_error(error.to_string()))?;
             let properties = dir.write_properties(&text)?;
@@ -184,7 +188,10 @@ impl LocalCluster {
         let [spec, ..] = &specs[..] else { unreachable!("a valid cluster has at least one node") };
         let spec = spec.clone();
         let path = data_dir.path().to_owned();
-        Ok((Self { resources, spec, binaries, security, network, registry_port, path, nodes }, data_dir))
+        Ok((
+            Self { resources, spec, binaries, security, network, registry_port, started_ms, path, nodes },
+            data_dir,
+        ))
     }
 
     /// The cluster's name.
@@ -441,6 +448,7 @@ fn facts(
             .collect(),
         controllers: controllers.to_vec(),
         token_key: security.token_key.clone(),
+        started_ms: None,
         reloads_addresses: false,
         rack: None,
         http: Some(Address::new(HOST, ports.http)),

@@ -1,5 +1,7 @@
 //! `KafkaUser`, as a kind of the shared controller.
 
+mod claims;
+mod config_map;
 mod departure;
 mod reclaim;
 pub(crate) mod refused;
@@ -8,6 +10,7 @@ mod saved;
 mod seal;
 pub(crate) mod secrets;
 mod update;
+mod withdrawals;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,7 +24,6 @@ use plan::kinds::users::{ManagedUser, UserCounts};
 use plan::objects::verdict::{Approach, Verdict};
 use plan::rules::grants::Grants;
 use plan::rules::managed::ClusterAvailability;
-use plan::rules::recovery::Ownership;
 
 use crate::catalog::{self, Key};
 use crate::context::Context;
@@ -51,6 +53,7 @@ impl Kind for Users {
     const FINALIZER: &str = plan::kinds::users::FINALIZER;
     const REQUEST_ANNOTATION: Option<&str> = Some(plan::kinds::users::RENEW_CREDENTIALS);
     const COUNTS_UNMANAGED: bool = true;
+    const RECORDS_EXTERNAL_OWNERS: bool = true;
 
     fn claim(user: &ManagedUser) -> String {
         user.principal_name()
@@ -105,22 +108,13 @@ impl Kind for Users {
         context: &Context<E>,
         all: &managed::AllResources<E, Self>,
     ) -> anyhow::Result<()> {
-        managed::record_owners(context, all).await
+        claims::compare(context, all).await
     }
 }
 
 impl InKafka for Users {
     const SURVIVES_BULK_DELETION: bool = false;
     const DELETES: api::Deletable = api::Deletable::Users;
-
-    /// Only the deletion of a principal removes its entry. Any other belongs to a user that Kafka still has.
-    async fn unclaimed_owner_changes<E: Env>(
-        _context: &Context<E>,
-        _client: &client::Client<E>,
-        _unclaimed: BTreeMap<String, Ownership>,
-    ) -> Result<Vec<(String, Option<String>)>, ClientError> {
-        Ok(Vec::new())
-    }
 
     fn needs_ottla(user: &ManagedUser) -> Option<Verdict> {
         user.needs_ottla()

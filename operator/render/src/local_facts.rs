@@ -105,6 +105,8 @@ pub struct LocalFacts {
     pub listener_paths: ListenerPaths,
     /// The key of delegation tokens, if the spec enables them.
     pub token_key: Option<TokenKey>,
+    /// The start of the cluster for which the claim of an owned user must be confirmed before that user can log in.
+    pub started_ms: Option<i64>,
     /// Whether the advertised addresses in the file may change while the broker runs.
     pub reloads_addresses: bool,
     /// The broker's rack, where it has one.

@@ -29,6 +29,9 @@ pub struct Placement {
     /// The nodes that have been running before, for which an empty volume means lost data.
     #[serde(default)]
     pub formed_nodes: BTreeSet<i32>,
+    /// When the cluster last started from nothing, in milliseconds since 1970. See [`LocalFacts::started_ms`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub started_ms: Option<i64>,
     /// The node whose broker must not start (`spec.fencedBroker`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fenced_node: Option<i32>,
@@ -220,6 +223,7 @@ impl Placement {
             certificates: Some(pod.certificates.clone()),
             listener_paths: crate::ListenerPaths::for_pod(),
             token_key: None,
+            started_ms: self.started_ms,
             reloads_addresses: true,
             rack: None,
             http: Some(Address::new("", self.http_port)),

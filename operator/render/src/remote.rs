@@ -123,12 +123,6 @@ pub(crate) fn restore_entries(spec: &NodeSpec) -> Vec<(String, String)> {
 /// The keys that only pods get. They are no part of the [`NodeSpec`], so they change no pod template, and the agent of an
 /// image writes them only if that image's broker knows them.
 pub(crate) fn pod_entries(spec: &NodeSpec) -> Vec<(String, String)> {
-    let mut keys = Vec::new();
-    if spec.remote.as_ref().is_some_and(|remote| remote.storage.backup) {
-        keys.push("ottla.remote.backup.at.shutdown");
-    }
-    if spec.restore.is_some() && spec.roles.contains(&NodeRole::Broker) {
-        keys.push("ottla.restore.suspend.users");
-    }
-    keys.into_iter().map(|key| (key.to_owned(), "true".to_owned())).collect()
+    let has_backup = spec.remote.as_ref().is_some_and(|remote| remote.storage.backup);
+    Vec::from_iter(has_backup.then(|| ("ottla.remote.backup.at.shutdown".to_owned(), "true".to_owned())))
 }

@@ -126,6 +126,7 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
             .push(("inter.broker.listener.name", upper(replication.unwrap_or(&spec.inter_broker_listener))));
         entries.extend(facts.reloads_addresses.then(|| (RELOAD_ADDRESSES_KEY, "true".to_owned())));
         entries.extend(facts.rack.clone().map(|rack| ("broker.rack", rack)));
+        entries.extend(facts.started_ms.map(|time| ("ottla.cluster.started.ms", time.to_string())));
         entries.extend(spec.fsync.then(|| ("ottla.durability", "fsync".to_owned())));
         if let Some(transport) = &spec.transport {
             entries.push(("ottla.transport.enable", "true".to_owned()));

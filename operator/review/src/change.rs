@@ -123,7 +123,7 @@ reasons! {
     Access {
         UserRevoked: "A user is removed, or loses its grant.",
         PermissionLost: "A user loses an ACL, or gets a DENY.",
-        NotRevoked: "A user or an ACL leaves the manifests, but stays in an external cluster that allows no deletion.",
+        NotRevoked: "A user or an ACL leaves the manifests, but stays in Kafka: it is retained, or its external cluster allows no deletion.",
         PermissionWidened: "A user gets a wildcard or a permission on the cluster or on other users; an ACL extends to more names or hosts, or to deleting and altering; or a DENY is removed.",
         CredentialsChanged: "A password or certificate stops being valid.",
         ListenerRemoved: "A listener or the schema registry is removed.",

@@ -3,6 +3,7 @@
 mod access;
 mod audit;
 mod authorization;
+mod claims;
 mod clients;
 mod dead_letters;
 mod delegation_tokens;

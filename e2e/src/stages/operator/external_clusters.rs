@@ -49,6 +49,7 @@ const FULL: &[Scenario] = &[
     ("policies limit resources and no other client", topics::policies),
     ("the configs of groups", others::groups),
     ("subjects in the cluster's registry", others::schemas),
+    ("a user whose deletion is missed keeps only its denials", users::missed_deletion),
     ("a password outlives a lost Secret and a removed field", users::kept_password),
     ("two clusters for one Kafka share their claims and logins", cluster::siblings),
     ("grants limit other namespaces", cluster::grants),

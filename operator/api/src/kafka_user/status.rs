@@ -38,6 +38,9 @@ pub struct KafkaUserStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub certificates: Vec<IssuedCertificate>,
+    /// True once the user's credentials have been saved in the cluster's backup, from which its deletion withdraws them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub saved_in_backup: bool,
     /// Outside the cluster's namespace: the operator's signature of `username`, `managed` and `certificates`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seal: Option<String>,

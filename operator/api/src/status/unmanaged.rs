@@ -20,9 +20,12 @@ pub struct UnmanagedStatus {
     /// The ACLs of principals for which no `KafkaUser` has `spec.authorization`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acls: Option<NamedCount>,
-    /// The users with a restored password or ALLOW that is suspended, because no resource has claimed it.
+    /// The users with a password or an ALLOW that is suspended, because no resource claims it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub suspended_users: Option<NamedCount>,
+    /// Those of `users` that a `KafkaUser` has owned, and that have kept their access without having been released.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unclaimed_users: Option<NamedCount>,
 }
 
 /// How many there are of something, and the first of them.
@@ -100,6 +103,7 @@ impl UnmanagedStatus {
             users: self.users.or(older.users),
             acls: self.acls.or(older.acls),
             suspended_users: self.suspended_users.or(older.suspended_users),
+            unclaimed_users: self.unclaimed_users.or(older.unclaimed_users),
         }
     }
 }

@@ -2,6 +2,7 @@
 
 mod command_line;
 mod completion;
+mod console;
 mod consume;
 mod cost;
 mod deletions;
@@ -11,6 +12,7 @@ mod home;
 mod manifests;
 mod perf;
 mod profiles;
+mod revocation;
 mod sign_in;
 mod start;
 mod storage_format;

@@ -10,6 +10,8 @@ use std::path::PathBuf;
 use client::Client;
 use env::{Env, machine::Machine};
 use model::Instant;
+use plan::rules::grants::Grants;
+use plan::rules::recovery::Recovery;
 
 use super::{LocalCluster, Times};
 use crate::data_dir::{DataDir, State};
@@ -171,11 +173,17 @@ impl LocalCluster {
     }
 
     fn users_context<'a>(&'a self, client: &'a Client<Machine>, state: &State) -> users::Context<'a> {
+        let recovery = Recovery {
+            cluster_uid: Some(state.cluster_id.clone()),
+            started_ms: self.started_ms,
+            is_restored: state.restore.is_some(),
+            ..Recovery::default()
+        };
         users::Context {
             client,
             namespace: self.resources.cluster.metadata.namespace.as_deref().unwrap_or_default(),
             facts: self.facts_for_users(),
-            grants: (&self.resources.cluster.spec).into(),
+            grants: Grants { recovery, ..(&self.resources.cluster.spec).into() },
             data_dir: &self.path,
             is_restored: state.restore.as_ref().is_some_and(|it| !it.is_applied),
             refused_serials: self.security.paths.refused_serials.clone().into(),

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use api::KafkaUserStatus;
 use jiff::Timestamp;
-use plan::kinds::users::{RENEW_CREDENTIALS, refused};
+use plan::kinds::users::{ManagedUser, RENEW_CREDENTIALS, refused};
 use plan::objects::secret::Secret;
 use serde::{Deserialize, Serialize};
 
@@ -27,6 +27,9 @@ pub(super) struct Record {
     /// The value of the renewal annotation that the credentials were made for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     renewal: Option<String>,
+    /// Whether the user keeps its access when it leaves the manifest.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_retained: bool,
 }
 
 /// The directory with a user's files.
@@ -73,6 +76,7 @@ impl<'a> Store<'a> {
     pub(super) fn record(
         &mut self,
         id: &str,
+        user: &ManagedUser,
         status: &KafkaUserStatus,
         secret: Option<&Secret>,
     ) -> Result<(), UpError> {
@@ -81,7 +85,7 @@ impl<'a> Store<'a> {
             Some(secret) => secret.annotations.get(RENEW_CREDENTIALS).cloned(),
             None => before.and_then(|record| record.renewal.clone()),
         };
-        let record = Record { status: status.clone(), renewal };
+        let record = Record { status: status.clone(), renewal, is_retained: user.is_retained() };
         if before == Some(&record) {
             return Ok(());
         }

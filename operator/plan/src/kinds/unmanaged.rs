@@ -3,8 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{NamedCount, UnmanagedStatus};
-use security::acl::{Acl, WILDCARD};
+use security::acl::{Acl, Permission, WILDCARD};
+use security::claims::{Claim, ClaimEnd, USER_PREFIX};
 
+use crate::Reason;
 use crate::kinds::topics::ManagedTopic;
 use crate::kinds::users::ManagedUser;
 use crate::rules::state_topics;
@@ -18,6 +20,10 @@ pub struct StoredAccess {
     pub acls: Option<BTreeSet<Acl>>,
     /// The users of whose credentials or ACLs one is suspended.
     pub suspended: BTreeSet<String>,
+    /// The users whose password a resource has set.
+    pub with_resource_password: BTreeSet<String>,
+    /// The entries of users among the resource owners.
+    pub owners: BTreeMap<String, String>,
 }
 
 /// Counts those of the `existing` topics that no resource names.
@@ -42,6 +48,17 @@ pub fn users<'a>(stored: &StoredAccess, resources: impl Iterator<Item = &'a Mana
     users.extend(stored.acls.iter().flatten().filter_map(user_of));
     users.retain(|name| *name != WILDCARD && !declares_acls.contains_key(*name));
 
+    let with_allow = stored.acls.iter().flatten().filter(|acl| acl.permission == Permission::Allow);
+    let with_allow = BTreeSet::from_iter(with_allow.filter_map(user_of));
+    let has_access = |name: &str| {
+        (stored.with_password.contains(name) || with_allow.contains(name)) && !stored.suspended.contains(name)
+    };
+    let is_unreleased = |name: &str| match stored.owners.get(&format!("{USER_PREFIX}{name}")) {
+        Some(entry) => Claim::parse(entry).is_some_and(|claim| claim.end != Some(ClaimEnd::Released)),
+        None => stored.with_resource_password.contains(name),
+    };
+    let unclaimed = NamedCount::of(users.iter().filter(|name| has_access(name) && is_unreleased(name)));
+
     let is_declared = |acl: &&Acl| user_of(acl).is_some_and(|name| declares_acls.get(name) == Some(&true));
     UnmanagedStatus {
         topics: None,
@@ -49,7 +66,40 @@ pub fn users<'a>(stored: &StoredAccess, resources: impl Iterator<Item = &'a Mana
         users: Some(NamedCount::of(users)),
         acls: stored.acls.as_ref().map(|acls| NamedCount::of(acls.iter().filter(|acl| !is_declared(acl)))),
         suspended_users: Some(NamedCount::of(&stored.suspended)),
+        unclaimed_users: Some(unclaimed),
     }
+}
+
+/// The warnings about the users that have been suspended, or found unclaimed, between two statuses of a cluster.
+pub fn new_warnings(before: Option<&UnmanagedStatus>, after: &UnmanagedStatus) -> Vec<(Reason, String)> {
+    let added = |before: Option<&NamedCount>, after: Option<&NamedCount>| {
+        let is_new = |name: &&String| before.is_none_or(|before| !before.names.contains(name));
+        let names = Vec::from_iter(after?.names.iter().filter(is_new).map(String::as_str));
+        (!names.is_empty()).then(|| names.join(", "))
+    };
+
+    // After a restore, the users that are about to be claimed are suspended too.
+    let undeclared = after.suspended_users.clone().map(|mut suspended| {
+        suspended.names.retain(|name| after.users.as_ref().is_some_and(|users| users.names.contains(name)));
+        suspended
+    });
+    let suspended = added(before.and_then(|it| it.suspended_users.as_ref()), undeclared.as_ref()).map(|names| {
+        let message = format!(
+            "these users are suspended, because their KafkaUser resources are gone; apply a resource to give one access \
+             again: {names}"
+        );
+        (Reason::UsersSuspended, message)
+    });
+
+    let unclaimed = added(before.and_then(|it| it.unclaimed_users.as_ref()), after.unclaimed_users.as_ref());
+    let unclaimed = unclaimed.map(|names| {
+        let message = format!(
+            "these users still have access, although their KafkaUser resources are gone; apply a resource with adopt: \
+             true for each, and delete it to revoke the user, or with deletionPolicy: Retain to keep it: {names}"
+        );
+        (Reason::UsersUnclaimed, message)
+    });
+    suspended.into_iter().chain(unclaimed).collect()
 }
 
 /// The name of an ACL's principal as [`ManagedUser::principal_name`] has it, if that is a user or a group.

@@ -6,11 +6,13 @@
 
 mod account;
 mod adoption;
+pub mod claims;
 mod cluster;
 mod credentials;
 pub mod departure;
 pub mod existing;
 mod external;
+pub mod external_claims;
 mod grants;
 mod limits;
 mod plan;

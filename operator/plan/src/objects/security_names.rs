@@ -57,6 +57,16 @@ pub fn cert_manager_certificate(cluster: &str, listener: &str) -> String {
     format!("{cluster}-{listener}-tls")
 }
 
+/// The ConfigMap of the deleted users whose credentials are still to be withdrawn from the backup.
+pub fn withdrawals(cluster: &str) -> String {
+    format!("{cluster}-withdrawals")
+}
+
+/// The ConfigMap of the users that resources have created in an external cluster.
+pub fn created_users(cluster: &str) -> String {
+    format!("{cluster}-created-users")
+}
+
 /// The ConfigMap of client certificates that the brokers refuse.
 pub fn refused_certificates(cluster: &str) -> String {
     format!("{cluster}-refused-certificates")

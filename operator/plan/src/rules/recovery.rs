@@ -5,6 +5,7 @@ mod owning;
 #[cfg(test)]
 pub(crate) mod tests;
 
+pub(crate) use owners::OwnerEntry;
 pub use owners::{Inheritance, Ownership, owner_changes, owner_entry, unclaimed_owners};
 pub use owning::{ADOPT, Owning};
 
@@ -33,6 +34,8 @@ pub fn overriding_key(key: &str) -> &str {
 pub struct Recovery {
     /// The UID of the `KafkaCluster`; `None` for an external cluster, whose brokers store no owners.
     pub cluster_uid: Option<String>,
+    /// When the cluster last started from nothing, in milliseconds since 1970. The claims of users are confirmed for it.
+    pub started_ms: i64,
     /// Whether the spec has a backup.
     pub has_backup: bool,
     /// Whether a restore created the cluster.
@@ -43,6 +46,8 @@ pub struct Recovery {
     pub awaits_bucket: bool,
     /// Whether the cluster is new, and its CAs may still be replaced by those in its bucket.
     pub awaits_secrets: bool,
+    /// Whether the passwords and certificates that its users get are only for a drill.
+    pub is_drill: bool,
     /// Whether it is a drill without [`ALLOW_WORKERS`].
     pub holds_workers: bool,
 }

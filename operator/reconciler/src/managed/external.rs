@@ -85,7 +85,7 @@ where
 
 /// Whether the catalog has the stored spec. One commit can forbid writes and change a resource, and the two controllers
 /// run concurrently.
-async fn is_current<E: Env>(context: &Context<E>, key: &Key, known: &External) -> bool {
+pub(crate) async fn is_current<E: Env>(context: &Context<E>, key: &Key, known: &External) -> bool {
     let clusters = context.namespaced::<RawResource>(&key.namespace, &ExternalClusters::api_resource());
     match clusters.get_opt(&key.name).await {
         Ok(Some(stored)) => {

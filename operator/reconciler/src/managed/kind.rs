@@ -55,6 +55,8 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
     const REQUEST_ANNOTATION: Option<&str> = None;
     /// Whether the kind has [`Self::count_unmanaged`].
     const COUNTS_UNMANAGED: bool = false;
+    /// Whether [`Self::record_owners`] is also called for external clusters.
+    const RECORDS_EXTERNAL_OWNERS: bool = false;
 
     /// The kind, for the Kubernetes client.
     fn api_resource() -> ApiResource {

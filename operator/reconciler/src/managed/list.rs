@@ -15,6 +15,14 @@ pub(crate) async fn list<E: Env, K: Kind>(
     context: &Context<E>,
     namespace: Option<&str>,
 ) -> kube::Result<Vec<Object<K>>> {
+    Ok(list_if_allowed::<E, K>(context, namespace).await?.unwrap_or_default())
+}
+
+/// Like [`list`], but `None` if the kind's CRD is not installed, or the operator's Role was deleted with its namespace.
+pub(crate) async fn list_if_allowed<E: Env, K: Kind>(
+    context: &Context<E>,
+    namespace: Option<&str>,
+) -> kube::Result<Option<Vec<Object<K>>>> {
     let api: Api<RawResource> = match namespace {
         Some(namespace) => context.namespaced(namespace, &K::api_resource()),
         None => Api::all_with(context.kube.clone(), &K::api_resource()),
@@ -22,9 +30,8 @@ pub(crate) async fn list<E: Env, K: Kind>(
 
     let items = match api.list(&ListParams::default()).await {
         Ok(list) => list.items,
-        // The kind's CRD is not installed, or the operator's Role was deleted with its namespace.
-        Err(kube::Error::Api(status)) if matches!(status.code, 403 | 404) => Vec::new(),
+        Err(kube::Error::Api(status)) if matches!(status.code, 403 | 404) => return Ok(None),
         Err(error) => return Err(error),
     };
-    Ok(items.into_iter().filter_map(Resource::<K>::from_raw).map(|resource| resource.object).collect())
+    Ok(Some(items.into_iter().filter_map(Resource::<K>::from_raw).map(|resource| resource.object).collect()))
 }

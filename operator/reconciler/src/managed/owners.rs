@@ -7,6 +7,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
+use client::Client;
 use env::Env;
 use model::Instant;
 use plan::objects::outage::Outage;
@@ -24,9 +25,9 @@ const RETRY_BACKOFF: Duration = Duration::from_secs(10);
 
 /// All resources of a kind that name one cluster.
 pub(crate) struct AllResources<E: Env, K: Kind> {
-    key: Key,
-    cluster: Arc<ClusterEntry<E>>,
-    resources: Vec<Arc<Resource<K>>>,
+    pub(crate) key: Key,
+    pub(crate) cluster: Arc<ClusterEntry<E>>,
+    pub(crate) resources: Vec<Arc<Resource<K>>>,
     /// Whether every watched namespace has been listed.
     is_complete: bool,
 }
@@ -55,11 +56,19 @@ impl Schedule {
         }
 
         self.tick = None;
-        self.clusters.retain(|key, (_, due)| due.is_none() || known.clusters.contains_key(key));
-        for (key, cluster) in known.clusters.iter().filter(|(_, it)| stores_owners(it)) {
+        self.clusters.retain(|key, (_, due)| due.is_none() || known.get(key).is_some());
+
+        let external = known
+            .external
+            .keys()
+            .filter(|key| K::RECORDS_EXTERNAL_OWNERS && !known.clusters.contains_key(key));
+        let external =
+            external.filter_map(|key| Some((key, known.get(key).filter(|it| it.client.is_some())?)));
+        for (key, cluster) in known.clusters.iter().filter(|(_, it)| stores_owners(it)).chain(external) {
             self.tick = Some(now + TICK);
             let mut hasher = DefaultHasher::new();
-            (&cluster.grants.recovery.cluster_uid, cluster.grants.recovery.has_backup).hash(&mut hasher);
+            let recovery = &cluster.grants.recovery;
+            (&recovery.cluster_uid, recovery.has_backup, recovery.started_ms).hash(&mut hasher);
             queue.for_cluster(key).for_each(|resource| resource.version.hash(&mut hasher));
 
             let hash = hasher.finish();
@@ -100,7 +109,13 @@ pub(super) async fn run<E: Env, K: Kind>(context: &Context<E>, all: AllResources
     let delay = match recorded.unwrap_or_else(|| Err(anyhow::anyhow!("timed out"))) {
         Ok(()) => INTERVAL,
         Err(error) => {
-            tracing::warn!(kind = K::NAME, cluster = all.key.name, namespace = all.key.namespace, %error, "failed to record the owning resources; retrying");
+            tracing::warn!(
+                kind = K::NAME,
+                cluster = all.key.name,
+                namespace = all.key.namespace,
+                error = format!("{error:#}"),
+                "failed to record the owning resources; retrying"
+            );
             RETRY_BACKOFF
         }
     };
@@ -115,7 +130,7 @@ pub(crate) async fn record_owners<E: Env, K: InKafka>(
 where
     Object<K>: Owning,
 {
-    let ClusterEntry { client: Some(client), grants, cluster_id, .. } = &*all.cluster else { return Ok(()) };
+    let ClusterEntry { client: Some(client), grants, .. } = &*all.cluster else { return Ok(()) };
     let stored = client.describe_resource_owners(Object::<K>::PREFIX).await?;
     let mut resources: Vec<&Resource<K>> = all.resources.iter().map(Arc::as_ref).collect();
     let unverified = K::unverified(context, &resources).await?;
@@ -133,9 +148,22 @@ where
     if changes.is_empty() || scope::is_deleted_in_bulk::<E, K>(context, &all.key).await?.0 {
         return Ok(());
     }
+    write_owners(all, client, &changes).await
+}
 
+/// Changes entries, if the brokers are this cluster's.
+pub(crate) async fn write_owners<E: Env, K: Kind>(
+    all: &AllResources<E, K>,
+    client: &Client<E>,
+    changes: &[(String, Option<String>)],
+) -> anyhow::Result<()> {
+    let ClusterEntry { grants, cluster_id, .. } = &*all.cluster;
     check_cluster(client, cluster_id.as_deref()).await?;
-    match client.alter_resource_owners(&changes).await {
+    if changes.is_empty() {
+        return Ok(());
+    }
+
+    match client.alter_resource_owners(changes).await {
         // Brokers of 0.5.0 store owners only with a bucket. A resource that returns then needs `spec.adopt`.
         Err(error) if error.is_refusal() && !grants.recovery.has_backup => {
             tracing::debug!(kind = K::NAME, cluster = all.key.name, %error, "the brokers store no owners");

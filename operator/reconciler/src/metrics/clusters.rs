@@ -135,6 +135,7 @@ impl ClusterSeries {
             ("users", unmanaged.users),
             ("acls", unmanaged.acls),
             ("suspendedUsers", unmanaged.suspended_users),
+            ("unclaimedUsers", unmanaged.unclaimed_users),
         ] {
             if let Some(found) = found {
                 export(&self.unmanaged, &[("kind", kind)], found.count.into());

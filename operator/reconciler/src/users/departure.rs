@@ -11,22 +11,18 @@ use plan::kinds::users::refused::RefusedList;
 use plan::objects::labels::CLUSTER;
 use plan::objects::secret::Secret;
 
-use super::{Resource, Users, refused, secrets};
+use super::{Resource, Users, refused, secrets, withdrawals};
 use crate::apply::FIELD_MANAGER;
 use crate::context::Context;
-use crate::managed::{concurrently, is_deleted_in_bulk, visible};
+use crate::managed::{Batch, concurrently, is_deleted_in_bulk, visible};
 
 /// Lets the Secrets of those `resources` of one cluster that have left with it outlive them, and suspends their certificates.
 pub(super) async fn keep_credentials<E: Env>(
     context: &Context<E>,
     resources: &[Arc<Resource>],
 ) -> kube::Result<()> {
-    let has_left = |resource: &&Resource| {
-        resource
-            .deleted_at
-            .is_some_and(|time| resource.object.has_left_with_cluster(time, context.timestamp()))
-    };
-    let leaving = Vec::from_iter(resources.iter().map(Arc::as_ref).filter(has_left));
+    let leaving =
+        Vec::from_iter(resources.iter().map(Arc::as_ref).filter(|resource| has_left(context, resource)));
     let Some(cluster) = leaving.first().map(|resource| resource.cluster()) else { return Ok(()) };
 
     // A resource is also released when another one owns its principal.
@@ -47,6 +43,11 @@ pub(super) async fn keep_credentials<E: Env>(
     let patches = leaving.iter().map(|resource| keep_secret(context, resource, &pvcs));
     concurrently(patches.collect()).await.into_iter().collect::<kube::Result<()>>()?;
     refused::suspend(context, &cluster, &leaving).await
+}
+
+/// Whether a resource whose cluster is gone was deleted together with that.
+pub(super) fn has_left<E: Env>(context: &Context<E>, resource: &Resource) -> bool {
+    resource.deleted_at.is_some_and(|time| resource.object.has_left_with_cluster(time, context.timestamp()))
 }
 
 async fn keep_secret<E: Env>(
@@ -76,16 +77,21 @@ pub(super) struct Arrival {
 
 /// Gives `left` to a resource that has returned with its cluster, and deletes it for any other.
 pub(super) async fn arrive<E: Env>(
-    context: &Context<E>,
+    batch: &Batch<'_, E>,
     resource: &Resource,
     left: Secret,
 ) -> kube::Result<Arrival> {
+    let context = batch.context;
     assert!(left.has_left_with_cluster(), "any other Secret has its owner, or is restored");
     let user = &resource.object;
     let cluster = resource.cluster();
 
     let (_, cluster_created_at) = is_deleted_in_bulk::<E, Users>(context, &cluster).await?;
     if !cluster_created_at.is_some_and(|time| user.has_returned_with_cluster(time)) {
+        // The backup has the same credentials.
+        let saved = user.backup_entry().filter(|_| batch.cluster.users.secret_backup.is_some());
+        withdrawals::add(context, &cluster, Vec::from_iter(saved)).await?;
+
         let preconditions = Some(Preconditions { resource_version: Some(left.version), uid: None });
         let params = DeleteParams { preconditions, ..DeleteParams::default() };
         secrets::api(context, &user.namespace).delete(&user.name, &params).await?;

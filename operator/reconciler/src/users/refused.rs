@@ -98,7 +98,7 @@ pub(super) async fn suspend<E: Env>(
     users: &[&Resource],
 ) -> kube::Result<()> {
     let suspend_all = |refused: &mut RefusedList| {
-        for Resource { object: user, .. } in users {
+        for Resource { object: user, .. } in users.iter().filter(|it| !it.object.is_retained()) {
             for certificate in user.status.certificates.iter().filter(|certificate| !certificate.revoking) {
                 refused.suspend(&user.principal_name(), user.tenant(), certificate);
             }

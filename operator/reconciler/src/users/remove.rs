@@ -2,17 +2,16 @@
 
 use std::sync::Arc;
 
-use api::{KafkaUserStatus, UserPart};
-use client::ClientError;
+use api::KafkaUserStatus;
+use client::{Client, ClientError};
 use env::Env;
 use plan::Reason;
-use plan::kinds::users::ManagedUser;
-use plan::objects::security_names::clients_ca;
+use plan::kinds::users::claims::ClaimChange;
+use plan::objects::security_names::{clients_ca, created_users};
 use plan::objects::verdict::ResourceEvent;
-use plan::rules::recovery::owner_entry;
 
 use super::seal::Sealer;
-use super::{Report, Resource, departure, kafka_failed, reclaim, refused, saved};
+use super::{Report, Resource, config_map, departure, kafka_failed, reclaim, refused, saved, withdrawals};
 use crate::apply::objects;
 use crate::context::Context;
 use crate::managed::{Batch, Requeue, concurrently, visible};
@@ -35,54 +34,74 @@ pub(super) async fn delete<E: Env>(batch: &Batch<'_, E>, mut resources: Vec<Arc<
 }
 
 async fn delete_one<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>) -> Report {
+    let Batch { context, cluster, .. } = *batch;
     let user = &resource.object;
-    let principal = user.principal();
     let client = batch.client.on_behalf_of(&resource.attribution());
-    let deletion = accounts::delete(&client, &principal, &user.status.managed).await;
+    let prune = context.prunes.remaining(&resource.cluster(), context.env.now());
+    let prune = prune.filter(|_| user.may_leave_with_cluster());
+    let await_prune = |prune| {
+        Report::with_verdict(Arc::clone(&resource), user.awaits_end_of_prune(), Requeue::After(prune))
+    };
+
+    if user.is_retained() && user.is_deleting && user.denial(&cluster.grants).is_none() {
+        return match prune {
+            Some(prune) => await_prune(prune),
+            None => retain(batch, &client, Arc::clone(&resource)).await,
+        };
+    }
+    let deletion = accounts::delete(&client, &user.principal(), &user.status.managed).await;
 
     // The access has ended. What cannot be undone waits until it is known whether the cluster is pruned too.
-    let prune = batch.context.prunes.remaining(&resource.cluster(), batch.context.env.now());
-    if let (Ok(remaining), Some(prune)) = (&deletion, prune)
-        && user.may_leave_with_cluster()
-    {
+    if let (Ok(remaining), Some(prune)) = (&deletion, prune) {
         let record =
             KafkaUserStatus { managed: remaining.clone(), secret_version: None, ..user.status.clone() };
-        let report =
-            Report::with_verdict(Arc::clone(&resource), user.awaits_end_of_prune(), Requeue::After(prune));
-        return Report { observed: Some(record), ..report };
+        return Report { observed: Some(record), ..await_prune(prune) };
     }
 
-    let (remaining, mut report) = match deletion {
-        Ok(remaining) => {
-            let report = match forget_owner(batch, user, &remaining).await {
-                Ok(()) => deleted(batch, Arc::clone(&resource), remaining.is_empty()),
-                Err(error) => kafka_failed(batch, Arc::clone(&resource), &error),
-            };
-            (remaining, report)
-        }
-        Err(error) => (user.status.managed.clone(), kafka_failed(batch, Arc::clone(&resource), &error)),
+    let remaining = deletion.as_ref().unwrap_or(&user.status.managed);
+    let status = user.revoked(remaining.clone(), context.timestamp());
+    let removal = user.removal(&cluster.grants.recovery, &status, context.timestamp());
+    let mut report = match deletion.and(record(&client, removal).await) {
+        Ok(()) => deleted(batch, Arc::clone(&resource), status.managed.is_empty()),
+        Err(error) => kafka_failed(batch, Arc::clone(&resource), &error),
     };
-    report.observed = Some(user.revoked(remaining, batch.context.timestamp()));
+    report.observed = Some(status);
     saved::withdraw(batch, &mut report).await;
+    forget_created(batch, &report).await;
     report
 }
 
-/// Reduces the entry of a deleted principal's owner to the `remaining` parts. Otherwise a later resource would take over a
-/// user that an administrator creates under that name.
-async fn forget_owner<E: Env>(
-    batch: &Batch<'_, E>,
-    user: &ManagedUser,
-    remaining: &[UserPart],
-) -> Result<(), ClientError> {
-    let status =
-        KafkaUserStatus { managed: remaining.to_vec(), certificates: Vec::new(), ..user.status.clone() };
-    let reduced = ManagedUser { status, ..user.clone() };
-    let Some((key, entry)) = owner_entry(&batch.cluster.grants.recovery, &reduced) else { return Ok(()) };
+/// Releases a user from Git. Its Secret is deleted, so its credentials leave the backup too.
+async fn retain<E: Env>(batch: &Batch<'_, E>, client: &Client<E>, resource: Arc<Resource>) -> Report {
+    if let Err(error) = record(client, resource.object.release(&batch.cluster.grants.recovery)).await {
+        return kafka_failed(batch, resource, &error);
+    }
 
-    match batch.client.alter_resource_owners(&[(key, entry.filter(|_| !remaining.is_empty()))]).await {
-        // Brokers that store no owners have no entry.
-        Err(error) if error.is_refusal() => Ok(()),
-        outcome => outcome,
+    tracing::info!(%resource, principal = resource.object.principal_name(), "released a user, which keeps its access");
+    let mut report = Report::released(resource);
+    saved::withdraw(batch, &mut report).await;
+    forget_created(batch, &report).await;
+    report
+}
+
+async fn record<E: Env>(client: &Client<E>, change: Option<ClaimChange>) -> Result<(), ClientError> {
+    let Some(change) = change else { return Ok(()) };
+    accounts::record(client, &change).await.map(drop)
+}
+
+/// Removes a released user of an external cluster from the record of created ones.
+async fn forget_created<E: Env>(batch: &Batch<'_, E>, report: &Report) {
+    if batch.cluster.grants.external.is_none() || !report.is_released {
+        return;
+    }
+
+    let resource = &report.resource;
+    let cluster = resource.cluster();
+    let removal = [(resource.object.created_user_key(), None)];
+    if let Err(error) =
+        config_map::change(batch.context, &cluster, &created_users(&cluster.name), &removal).await
+    {
+        tracing::warn!(%resource, %error, "failed to record the deletion of a user; it is revoked once more");
     }
 }
 
@@ -108,8 +127,12 @@ fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: b
     }
 
     let note = format!(
-        "the ACLs of {principal} cannot be deleted while authorization is off: delete them with 'ottla acls' if you \
-         turn it on again"
+        "the ACLs of {principal} cannot be deleted while authorization is off: {}",
+        if batch.cluster.grants.external.is_some() {
+            "delete them with 'ottla acls' if you turn it on again"
+        } else {
+            "its ALLOWs are suspended, and stay so if you turn it on again"
+        }
     );
     Report {
         event: Some(ResourceEvent { is_warning: true, reason: Reason::AclsKept, note }),
@@ -117,11 +140,15 @@ fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: b
     }
 }
 
-/// Releases users without a request to Kafka. Their certificates are refused as long as the clients CA exists, because
-/// a cluster that is created again can use it.
+/// Releases users without a request to Kafka, whose brokers [suspend](super::claims) them if the cluster returns. Their
+/// certificates are refused, and their saved credentials are to be withdrawn, because it can return with both.
 pub(super) async fn release<E: Env>(context: &Context<E>, resources: Vec<Arc<Resource>>) -> Vec<Report> {
-    if let Err(error) = departure::keep_credentials(context, &resources).await {
-        tracing::warn!(%error, "failed to keep the credentials of users that leave with their cluster; retrying");
+    let prepared = async {
+        departure::keep_credentials(context, &resources).await?;
+        note_withdrawals(context, &resources).await
+    };
+    if let Err(error) = prepared.await {
+        tracing::warn!(%error, "failed to settle the credentials of users whose cluster is gone; retrying");
         return resources.into_iter().map(|resource| Report::unchanged(resource, Requeue::Failed)).collect();
     }
 
@@ -132,15 +159,40 @@ pub(super) async fn release<E: Env>(context: &Context<E>, resources: Vec<Arc<Res
     };
 
     let secrets = objects(context, &cluster.namespace, &for_kind(plan::Kind::Secret));
-    if let Ok(None) = visible(secrets.get_metadata_opt(&clients_ca(&cluster.name)).await) {
-        return reports;
-    }
+    let is_ca_gone = matches!(visible(secrets.get_metadata_opt(&clients_ca(&cluster.name)).await), Ok(None));
     for report in &mut reports {
-        report.observed = Some(report.resource.object.revoked(Vec::new(), context.timestamp()));
+        let user = &report.resource.object;
+        // The backup that has the user's credentials has the CA too.
+        let may_be_accepted = !is_ca_gone || is_withdrawn(context, &report.resource);
+        if may_be_accepted && !user.is_retained() {
+            report.observed = Some(user.revoked(Vec::new(), context.timestamp()));
+        }
     }
 
     refused::revoke(context, &mut reports).await;
+    if is_ca_gone {
+        // The cluster's namespace may be gone too, and then nothing can be recorded.
+        return reports.into_iter().map(|report| Report::released(report.resource)).collect();
+    }
+
     // A retry starts from the same status.
     reports.iter_mut().for_each(|report| report.observed = None);
     reports
+}
+
+/// Whether the backup has credentials of a user that was deleted by itself, and not in one prune with its cluster.
+fn is_withdrawn<E: Env>(context: &Context<E>, resource: &Resource) -> bool {
+    resource.object.status.saved_in_backup && !departure::has_left(context, resource)
+}
+
+async fn note_withdrawals<E: Env>(context: &Context<E>, resources: &[Arc<Resource>]) -> kube::Result<()> {
+    let withdrawn = resources.iter().filter(|resource| is_withdrawn(context, resource));
+    let entries = withdrawn.filter_map(|resource| resource.object.backup_entry()).collect();
+    let Some(first) = resources.first() else { return Ok(()) };
+
+    match withdrawals::add(context, &first.cluster(), entries).await {
+        // The cluster's namespace is being deleted, or is gone.
+        Err(kube::Error::Api(status)) if matches!(status.code, 403 | 404) => Ok(()),
+        added => added,
+    }
 }

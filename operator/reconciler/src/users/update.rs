@@ -14,7 +14,8 @@ use plan::kinds::users::refused::RefusedList;
 use plan::kinds::users::{Account, Facts, ManagedUser, Plan, UserCounts};
 use plan::objects::secret::Secret;
 use plan::objects::verdict::{ResourceEvent, Verdict};
-use plan::rules::recovery::owner_entry;
+use plan::rules::recovery::Owning;
+use security::claims::Revocation;
 
 use super::departure::{self, Arrival};
 use super::seal::Sealer;
@@ -160,9 +161,8 @@ impl<E: Env> Shared<'_, E> {
             }
         };
 
-        let saved = if live.is_some() { Ok(None) } else { saved::read(self.batch, &resource).await };
-        let restored = match saved {
-            Ok(saved) => saved.map(|saved| saved.restore(user)),
+        let restored = match saved::restored(self.batch, &resource, live.as_ref()).await {
+            Ok(restored) => restored,
             Err(verdict) => return Ok(Report::with_verdict(resource, verdict, Requeue::Failed)),
         };
         let (user, secret) = match &restored {
@@ -184,8 +184,12 @@ impl<E: Env> Shared<'_, E> {
         let plan = user.plan_with(&facts, self.batch.inheritance);
         match plan.and_then(|plan| self.admit(user, &account).map(|()| plan)) {
             Ok(mut plan) => {
+                plan.mark_secret(user, cluster.grants.recovery.is_drill);
                 if let Some((_, saved)) = &restored {
                     note_restore(&mut plan, saved);
+                }
+                if restored.is_some() && live.is_some() {
+                    plan.end_drill();
                 }
                 self.execute(resource, plan, live.as_ref()).await
             }
@@ -199,7 +203,7 @@ impl<E: Env> Shared<'_, E> {
         match live {
             Some(left) if has_left(&left) => {
                 let _turn = self.arrivals.lock().await;
-                departure::arrive(self.batch.context, resource, left).await
+                departure::arrive(self.batch, resource, left).await
             }
             secret => Ok(Arrival { secret, refused: None }),
         }
@@ -225,14 +229,25 @@ impl<E: Env> Shared<'_, E> {
         mut plan: Plan,
         live: Option<&Secret>,
     ) -> Result<Report, Box<Report>> {
-        let Batch { context, client, .. } = *self.batch;
+        let Batch { context, client, cluster, inheritance, .. } = *self.batch;
+        let succession = before.object.succession(inheritance, &plan.claim, context.timestamp());
+        if let Some(change) = succession.filter(|_| plan.is_succession)
+            && let Err(error) = accounts::record(client, &change).await
+        {
+            return Ok(kafka_failed(self.batch, before, &error));
+        }
+
+        // From before the credentials are saved, so that no deletion misses them.
+        let saves = cluster.users.secret_backup.as_ref().is_some_and(|backup| backup.location.is_some());
+        plan.claim.saved_in_backup |= saves && before.object.has_generated_credentials();
         self.sealer.seal(&before, &mut plan.claim);
         let resource = add_finalizer(context, Arc::clone(&before)).await?;
         let resource = set_status(context, resource, &plan.claim).await?;
 
-        let is_new_claim = !before.object.is_ready() || plan.claim.managed != before.object.status.managed;
-        if is_new_claim {
-            self.record_owner(&resource).await;
+        // A new principal is recorded before it gets any access, so that no recovery point has one without the other.
+        let is_new = !before.object.is_owner() && inheritance.owner(&before.object.owner_key()).is_none();
+        if is_new && let Err(error) = self.confirm(&resource, &plan.claim, Revocation::Nothing).await {
+            return Ok(kafka_failed(self.batch, resource, &error));
         }
 
         let mut version = None;
@@ -258,7 +273,16 @@ impl<E: Env> Shared<'_, E> {
             context.metrics.user_drifted();
         }
 
+        // An earlier claim is confirmed only now, when neither a former password nor a removed ACL is left.
         let record = plan.record(version.as_deref());
+        let is_recorded =
+            is_new || before.object.is_ready() && plan.claim.managed == before.object.status.managed;
+        if (!is_recorded || plan.revocation != Revocation::Nothing)
+            && let Err(error) = self.confirm(&resource, &record, plan.revocation).await
+        {
+            return Ok(kafka_failed(self.batch, resource, &error));
+        }
+
         let is_saved = saved::save(self.batch, &resource, plan.secret.as_ref(), &record).await.is_ok();
         let mut report =
             Report { observed: Some(record), event: plan.event, ..report(resource, plan.verdict) };
@@ -268,15 +292,18 @@ impl<E: Env> Shared<'_, E> {
         Ok(report)
     }
 
-    /// Records the owner before the user gets any access, so that no recovery point has one without the other. That also
-    /// ends the suspension of a restored certificate. After a failure, the periodic comparison of the owners does it.
-    async fn record_owner(&self, resource: &Resource) {
-        let Some(entry) = owner_entry(&self.batch.cluster.grants.recovery, &resource.object) else { return };
-        if let Err(error) = self.batch.client.alter_resource_owners(&[entry]).await
-            && !error.is_refusal()
-        {
-            tracing::info!(%resource, %error, "failed to record a user's owner; retrying");
-        }
+    /// Records that the resource owns what `status` lists. That also ends the suspension of its certificates.
+    async fn confirm(
+        &self,
+        resource: &Resource,
+        status: &KafkaUserStatus,
+        revocation: Revocation,
+    ) -> Result<(), ClientError> {
+        let Batch { context, client, cluster, .. } = *self.batch;
+        let change =
+            resource.object.confirmation(&cluster.grants.recovery, status, revocation, context.timestamp());
+        let Some(change) = change else { return Ok(()) };
+        accounts::record(&client.on_behalf_of(&resource.attribution()), &change).await.map(drop)
     }
 }
 

@@ -41,6 +41,7 @@ fn facts() -> LocalFacts {
     LocalFacts {
         peer_domain: None,
         token_key: None,
+        started_ms: None,
         reloads_addresses: false,
         certificates: None,
         listener_paths: crate::ListenerPaths::for_pod(),

@@ -90,6 +90,10 @@ pub(super) fn removal(fleets: Fleets<'_>, entry: &Entry) -> Vec<Change> {
             "is removed with its Secret, but keeps its credentials, ACLs and quotas: its external cluster does not allow \
              their deletion",
         ),
+        Kind::User if successor.is_none() && entry.user().is_some_and(|user| user.is_retained()) => (
+            Reason::NotRevoked,
+            "is removed with its Secret, but keeps its credentials, ACLs and quotas: its deletionPolicy is Retain",
+        ),
         Kind::User if entry.parent().is_some_and(|id| fleets.is_removed(&id)) => {
             (Reason::UserRevoked, "is removed with its cluster, and its Secret is deleted")
         }

@@ -140,6 +140,8 @@ pub(super) fn restart_and_deletion(external: &mut ExternalCluster<'_>) -> Result
         external.expect("okt/survivor", "Ready", "")?;
         external.expect("oku/survivor", "Ready", "")?;
 
-        external.kubectl("delete okec/legacy okt/survivor oku/survivor").map(drop)
+        // Without that record, the cluster's return in a later scenario does not revoke the user.
+        external.kubectl("delete okec/legacy okt/survivor oku/survivor")?;
+        external.kubectl("delete configmap/legacy-created-users").map(drop)
     })
 }

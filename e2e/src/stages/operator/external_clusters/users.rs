@@ -69,6 +69,32 @@ pub(super) fn adoption(external: &mut ExternalCluster<'_>) -> Result<()> {
     })
 }
 
+pub(super) fn missed_deletion(external: &mut ExternalCluster<'_>) -> Result<()> {
+    let rules = "[{resource: {type: topic, name: allowed}, operations: [Read]}, \
+                 {type: deny, resource: {type: topic, name: denied}, operations: [Read]}]";
+    external.configure("allowDeletion: [Users]")?;
+    external.apply(
+        "KafkaUser",
+        "missed",
+        &format!("{SCRAM}, authorization: {{type: simple, acls: {rules}}}"),
+    )?;
+    external.expect("oku/missed", "Ready", "")?;
+    wait::until_slowly("the record of the created user", LIMIT, || {
+        let record = external.kubectl("get configmaps -o json")?;
+        Ok(record.contains(r#"\"username\":\"missed\""#).then_some(()))
+    })?;
+
+    // While the operator runs, it would put the finalizer back.
+    external.fixture.kill_operator()?;
+    external.kubectl(r#"patch oku/missed --type=merge -p '{"metadata": {"finalizers": null}}'"#)?;
+    external.kubectl("delete oku/missed")?;
+    external.fixture.start_operator()?;
+
+    external.kafka_lacks("users list", "missed")?;
+    external.kafka_lacks("acls list --principal missed", "allowed")?;
+    external.kafka_has("acls list --principal missed", "denied")
+}
+
 pub(super) fn kept_password(external: &mut ExternalCluster<'_>) -> Result<()> {
     external.configure("")?;
     external.apply("KafkaUser", "careless", SCRAM)?;

@@ -196,8 +196,13 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
 
 /// A line for each kind of thing that Kafka has without a resource.
 fn unmanaged(all: &Value) -> Vec<String> {
-    let kinds =
-        [("topics", "topic"), ("users", "user"), ("suspendedUsers", "suspended user"), ("acls", "ACL")];
+    let kinds = [
+        ("topics", "topic"),
+        ("users", "user"),
+        ("suspendedUsers", "suspended user"),
+        ("unclaimedUsers", "unclaimed user"),
+        ("acls", "ACL"),
+    ];
     let line = |(field, noun): (&str, &str)| {
         let count = all[field]["count"].as_u64().filter(|count| *count > 0)? as usize;
         let names = Vec::from_iter(items(&all[field]["names"]).iter().map(text));

@@ -13,8 +13,8 @@ use super::pod_template::pod_template;
 use super::retention::NO_PRUNE;
 use super::{exposure, extra_metadata};
 use crate::cluster::live::identity::Identity;
-use crate::cluster::live::pods;
 use crate::cluster::live::pvcs::{retains_pvcs, retention};
+use crate::cluster::live::{pods, start};
 use crate::cluster::names::{
     CLUSTER_ID, CONTROLLER_PORT, DRAINED, HTTP_PORT, Names, PLACEMENT, REPLICATION_PORT, controller_pools,
     node_ids, pool_labels, pool_selector,
@@ -101,6 +101,7 @@ pub(in crate::cluster) fn held_update(
     let grows = may_grow && live.replicas() < planned.replicas() && ports(&was) == ports(&desired);
     if grows {
         is.listeners = desired.listeners;
+        is.started_ms = desired.started_ms;
         is.update_version();
     } else if is == was {
         return None;
@@ -156,6 +157,7 @@ fn placement(facts: &Facts, pool: &Pool, identity: &Identity) -> Option<Placemen
         version: PLACEMENT_VERSION,
         cluster_id: identity.cluster_id.clone(),
         formed_nodes: identity.formed_nodes.clone(),
+        started_ms: Some(start::desired_ms(facts)).filter(|time| *time > 0),
         fenced_node: fenced_node(cluster, pool),
         domain: names.domain(),
         controller_port: CONTROLLER_PORT,

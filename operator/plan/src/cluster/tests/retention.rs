@@ -144,11 +144,22 @@ fn other_owners_of_a_pvc_are_kept() {
 fn a_deleted_stateful_set_is_recreated_on_the_same_pvcs() {
     let mut world = running(DeletionPolicy::Delete);
     let pvc = world.get(Kind::PersistentVolumeClaim, PVC);
-    let spec = world.get(Kind::StatefulSet, "demo-nodes")["spec"].clone();
+    let spec_and_start = |world: &World| {
+        let mut spec = world.get(Kind::StatefulSet, "demo-nodes")["spec"].clone();
+        let annotation = &mut spec["template"]["metadata"]["annotations"]["ottla.dev/placement"];
+        let mut placement = render::Placement::from_json(annotation.as_str().unwrap()).unwrap();
+        let started_ms = placement.started_ms.take().unwrap();
+        *annotation = placement.to_json().into();
+        (spec, started_ms)
+    };
+    let (spec, started_ms) = spec_and_start(&world);
+
     world.facts.objects.retain(|id, _| !matches!(id.kind, Kind::StatefulSet | Kind::Pod));
     assert_eq!(world.plan().changes, []);
     world.reconcile();
-    assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"], spec);
+    let (recreated, restarted_ms) = spec_and_start(&world);
+    assert_eq!(recreated, spec);
+    assert!(restarted_ms > started_ms, "the cluster starts from nothing");
     assert_eq!(world.get(Kind::PersistentVolumeClaim, PVC), pvc);
 }
 

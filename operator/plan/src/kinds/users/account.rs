@@ -12,9 +12,8 @@ use security::acl::{Acl, CLUSTER_NAME, Operation, PatternType, Permission, Resou
 use security::quota::QuotaKind;
 use security::scram::ScramMechanism;
 
-/// The iteration count of the operator's SCRAM credentials. Kafka describes nothing else of a credential, so a count
-/// that no tool uses by default reveals a password that was set by other means.
-pub const ITERATIONS: i32 = 4100;
+/// The iteration count of the operator's SCRAM credentials.
+pub const ITERATIONS: i32 = security::claims::RESOURCE_ITERATIONS;
 
 /// What Kafka stores for one principal.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -25,9 +24,9 @@ pub struct Account {
     pub acls: Option<BTreeSet<Acl>>,
     /// The quotas of the user, for all client IDs together.
     pub quotas: BTreeMap<QuotaKind, f64>,
-    /// Those of the credentials that a restore has suspended. Setting the password puts one in force.
+    /// Those of the credentials that are suspended. Setting the password puts one in force.
     pub suspended_credentials: BTreeSet<ScramMechanism>,
-    /// Those of the ACLs that a restore has suspended. Creating one again puts it in force.
+    /// Those of the ACLs that are suspended. Creating one again puts it in force.
     pub suspended_acls: BTreeSet<Acl>,
 }
 

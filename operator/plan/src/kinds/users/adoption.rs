@@ -3,11 +3,13 @@
 //! Whoever edits a `KafkaUser` often may not read or write Secrets. So a Secret is adopted only in the cluster's namespace, if
 //! Strimzi has labelled it as a user's, an administrator has removed its owner, and it holds the credentials of this very
 //! principal. Any other Secret stays as it is.
+//!
+//! A user that is adopted without its password is ready only while Kafka has that password.
 
 use api::{IssuedCertificate, UserAuthenticationType};
 
 use super::credentials::is_usable;
-use super::{Facts, ManagedUser, account, secret};
+use super::{Account, Facts, ManagedUser, account, secret};
 use crate::Reason;
 use crate::objects::object::remove_owners_command;
 use crate::objects::pki::{self, CertificateInfo, CertifiedKey};
@@ -65,6 +67,22 @@ impl ManagedUser {
             return Err(self.lacks("password"));
         }
         Ok(Some(Adoption { secret, certificate: None }))
+    }
+
+    /// The verdict on a user that relies on a password which Kafka lacks, as an exported one does in another cluster.
+    pub(super) fn missing_password(&self, account: &Account) -> Option<Verdict> {
+        let expects_password = self.spec.expects_password == Some(true) && self.spec.authentication.is_none();
+        let can_log_in = account.credentials.keys().any(|it| !account.suspended_credentials.contains(it));
+        if !expects_password || can_log_in {
+            return None;
+        }
+
+        let message = format!(
+            "{} cannot log in, because Kafka has no password for it: set spec.authentication, which generates one or \
+             takes it from a Secret; if the user logs in otherwise, remove spec.expectsPassword",
+            self.principal()
+        );
+        Some(Verdict::reconciling(Reason::PasswordNotFound, message))
     }
 
     fn adopted_certificate(&self, facts: &Facts<'_>, secret: &Secret) -> Result<IssuedCertificate, Verdict> {

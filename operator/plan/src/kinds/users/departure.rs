@@ -53,8 +53,9 @@ impl ManagedUser {
 
     /// The verdict on a user that has lost its access, while the prune may still reach its cluster.
     pub fn awaits_end_of_prune(&self) -> Verdict {
+        let fate = if self.is_retained() { "kept" } else { "deleted" };
         let message = format!(
-            "the credentials, ACLs and quotas of {} are deleted; its Secret follows in a few seconds, unless \
+            "the credentials, ACLs and quotas of {} are {fate}; its Secret is deleted in a few seconds, unless \
              KafkaCluster '{}' is deleted too",
             self.principal(),
             self.spec.cluster

@@ -5,8 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use api::{KafkaUserStatus, UserPart};
+use api::{IssuedCertificate, KafkaUserStatus, UserPart};
 use jiff::Timestamp;
+use security::acl::Permission;
+use security::claims::Revocation;
 
 use super::account::{self, Account, Changes, ITERATIONS};
 use super::credentials::{Credentials, revoke};
@@ -17,7 +19,7 @@ use crate::objects::secret::Secret;
 use crate::objects::verdict::{ResourceEvent, Verdict};
 use crate::rules::external::External;
 use crate::rules::grants::Grants;
-use crate::rules::recovery::Inheritance;
+use crate::rules::recovery::{Inheritance, Owning};
 use crate::rules::secret_access::SecretRules;
 
 /// What is observed for one user.
@@ -46,12 +48,17 @@ pub struct Facts<'a> {
 /// What to do for one user, in the order of the fields. It is safe to stop after any step.
 #[derive(Clone, Debug)]
 pub struct Plan {
+    /// Whether the resource replaces the credentials of the recorded owner, whose access is then [suspended
+    /// first](ManagedUser::succession). Otherwise its password would stay in force if a later step failed.
+    pub is_succession: bool,
     /// The status to write first: what the resource owns from here on.
     pub claim: KafkaUserStatus,
     /// The Secret as it must be; `None` if it is not to be touched.
     pub secret: Option<Secret>,
     /// The changes in Kafka.
     pub changes: Changes,
+    /// What the principal loses when the claim is confirmed: the tokens that replaced credentials may have created.
+    pub revocation: Revocation,
     /// The verdict once every step has succeeded.
     pub verdict: Verdict,
     /// An event to publish after the last step.
@@ -74,6 +81,7 @@ impl Plan {
     pub fn skip_secret(&mut self, verdict: Verdict) {
         self.verdict = verdict;
         self.secret = None;
+        self.revocation = Revocation::Nothing;
         self.event = None;
         self.remaining = self.claim.managed.clone();
         if self.changes.set_credential.take().is_some() {
@@ -127,6 +135,17 @@ impl ManagedUser {
         {
             certificates.push(restored);
         }
+        // A deletion that was missed has revoked none of the predecessor's certificates.
+        let predecessor = inheritance.owner(&self.owner_key()).filter(|_| !self.is_owner());
+        let mut left = Vec::from_iter(predecessor.into_iter().flat_map(|it| it.certificates_to_revoke()));
+        left.retain(|left| certificates.iter().all(|known| known.serial_number != left.serial_number));
+        // In a drill they are the original's, whose clients must work after a takeover. That revokes those that the backup lacks.
+        let mut for_takeover = Vec::new();
+        if facts.grants.recovery.is_drill {
+            for_takeover.extend(left.drain(..).map(|it| IssuedCertificate { revoking: false, ..it }));
+        }
+        certificates.splice(..0, left);
+
         let credentials = match conflict.as_ref().filter(|_| foreign.contains(&UserPart::Credentials)) {
             Some(conflict) => Err(conflict.clone()),
             None => self.credentials(facts, certificates.clone()),
@@ -143,12 +162,14 @@ impl ManagedUser {
         blocked.extend(account.acls.is_none().then_some(UserPart::Acls));
         taken.retain(|part| owned.contains(part) || !blocked.contains(part));
         let managed = &owned | &taken;
-        let Credentials { secret, certificates, has_listener, event } = credentials.unwrap_or(Credentials {
-            secret: None,
-            certificates,
-            has_listener: false,
-            event: None,
-        });
+        let Credentials { secret, mut certificates, has_listener, event } = credentials
+            .unwrap_or(Credentials { secret: None, certificates, has_listener: false, event: None });
+        certificates.splice(..0, for_takeover);
+
+        let password = secret.as_ref().and_then(Secret::password);
+        let has_other_password = password.is_some() && password != facts.secret.and_then(Secret::password);
+        let revokes_certificates = certificates.iter().any(|certificate| certificate.revoking);
+        let is_succession = inherited.is_some() && (has_other_password || revokes_certificates);
 
         let mut changes = Changes::default();
         if managed.contains(&UserPart::Credentials) && !blocked.contains(&UserPart::Credentials) {
@@ -161,7 +182,9 @@ impl ManagedUser {
                 account.credentials.keys().copied().filter(|mechanism| Some(*mechanism) != desired).collect();
         }
         if let Some(live) = account.acls.as_ref().filter(|_| managed.contains(&UserPart::Acls)) {
-            changes.change_acls(live, &account.suspended_acls, &account::acls(&rules, &principal));
+            let allows = live.iter().filter(|acl| is_succession && acl.permission == Permission::Allow);
+            let suspended = allows.chain(&account.suspended_acls).cloned().collect();
+            changes.change_acls(live, &suspended, &account::acls(&rules, &principal));
         }
         if managed.contains(&UserPart::Quotas) {
             changes.change_quotas(&account.quotas, quotas.as_ref());
@@ -169,6 +192,7 @@ impl ManagedUser {
         let problem = problem.or_else(|| {
             (account.acls.is_none() && !rules.is_empty()).then(|| self.without_authorizer(facts.cluster))
         });
+        let problem = problem.or_else(|| self.missing_password(account));
 
         if facts.grants.external.as_ref().is_some_and(External::is_observed) {
             return Err(problem.unwrap_or_else(|| self.observed(account, changes)));
@@ -197,7 +221,7 @@ impl ManagedUser {
         } else {
             event
         };
-        if let Some(password) = secret.as_ref().and_then(Secret::password) {
+        if let Some(password) = password {
             let is_applied = |live: &Secret| {
                 self.status.secret_version.as_ref() == Some(&live.version)
                     && live.password() == Some(password)
@@ -206,6 +230,17 @@ impl ManagedUser {
                 changes.set_credential = account::mechanism(&self.spec);
             }
         }
+
+        // The claim drops the version of a replaced password, so that an interrupted replacement still ends the tokens.
+        let had_password = self.status.secret.is_some() && owned.contains(&UserPart::Credentials);
+        let is_versioned = facts.secret.is_some_and(|live| !live.version.is_empty());
+        let was_interrupted = password.is_some() && is_versioned && self.status.secret_version.is_none();
+        let replaces_password = had_password && (has_other_password || was_interrupted);
+        let is_unproven_heir = inherited.is_some() && !is_restored;
+        let ends_tokens = replaces_password
+            || revokes_certificates
+            || is_unproven_heir
+            || !changes.delete_credentials.is_empty();
 
         let has_secret =
             secret.is_some() || blocked.contains(&UserPart::Credentials) && self.status.secret.is_some();
@@ -230,7 +265,10 @@ impl ManagedUser {
             _ => Verdict::ready(format!("the user matches its spec{quota_note}")),
         });
         Ok(Plan {
+            is_succession,
+            revocation: if ends_tokens { Revocation::Tokens } else { Revocation::Nothing },
             claim: KafkaUserStatus {
+                secret_version: self.status.secret_version.clone().filter(|_| !has_other_password),
                 managed: managed.iter().copied().collect(),
                 secret: has_secret.then(|| self.name.clone()),
                 certificates,

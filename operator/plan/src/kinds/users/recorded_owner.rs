@@ -5,7 +5,7 @@ use crate::Reason;
 use crate::rules::recovery::{Ownership, Owning};
 
 impl Owning for ManagedUser {
-    const PREFIX: &str = "user/";
+    const PREFIX: &str = security::claims::USER_PREFIX;
     const TAKEN: Reason = Reason::UserTaken;
     const IS_REMEMBERED: bool = true;
 
@@ -19,11 +19,13 @@ impl Owning for ManagedUser {
 
     fn ownership(&self) -> Option<Ownership> {
         // A link's user is named after a UID, which no resource has again. It is recorded so that a restore suspends it.
-        self.has_claimed().then(|| Ownership {
+        let mut ownership = Ownership {
             parts: self.status.managed.clone(),
-            has_certificate: !self.status.certificates.is_empty(),
+            is_retained: self.is_retained(),
             ..self.as_owner()
-        })
+        };
+        ownership.add_certificates(&self.status.certificates);
+        self.has_claimed().then_some(ownership)
     }
 
     fn identity(&self) -> Ownership {

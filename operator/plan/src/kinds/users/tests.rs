@@ -2,7 +2,9 @@
 
 mod adoption;
 mod certificates;
+mod claims;
 mod departures;
+mod drills;
 mod groups;
 mod limits;
 mod ownership;

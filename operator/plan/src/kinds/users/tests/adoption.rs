@@ -94,3 +94,21 @@ fn no_other_secret_is_adopted() {
         "has not signed",
     );
 }
+
+#[test]
+fn an_exported_user_is_ready_only_where_it_can_log_in() {
+    let rules = acls("{resource: {type: topic, name: orders}, operations: [Read]}");
+    let exported = format!("adopt: true, expectsPassword: true, {rules}");
+
+    let mut source = World::new(user("kafka", "app", &exported));
+    source.account.credentials.insert(security::scram::ScramMechanism::Sha256, 4096);
+    assert_eq!(source.reconcile().0, "Ready");
+    assert_eq!(source.account.credentials.len(), 1, "the password stays");
+
+    let mut target = World::new(user("kafka", "app", &exported));
+    assert_eq!(target.reconcile().0, "PasswordNotFound");
+    assert_eq!(target.account.acls, source.account.acls);
+
+    target.change(&format!("{exported}, {SCRAM}"));
+    assert_eq!(target.reconcile().0, "Ready");
+}
