@@ -19,7 +19,7 @@ use crate::context::Context;
 use crate::managed::is_deleted_in_bulk;
 use crate::users::{Users, refused};
 
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// After a failure, requests fail at once for this long, so that an outage of the store does not stall a batch of users.
 const FAILURE_PAUSE: Duration = Duration::from_secs(10);
 /// How long a saved entry is trusted to be there. The bucket may be emptied, or have another owner in between.
@@ -46,6 +46,13 @@ impl KnownEntries {
     /// Drops what is known of a cluster that was deleted, or no longer saves its secrets.
     pub(crate) fn forget(&self, cluster: &Key) {
         self.0.lock().remove(cluster);
+    }
+
+    /// Drops what is known of an entry that may have been deleted from the bucket.
+    pub(crate) fn forget_entry(&self, cluster: &Key, name: &str) {
+        if let Some(entries) = self.0.lock().get(cluster) {
+            entries.saved.lock().remove(name);
+        }
     }
 }
 
@@ -76,6 +83,12 @@ impl<'a, E: Env> SecretStore<'a, E> {
         self.backup.cipher.as_ref().map_err(Clone::clone)?.inherited(name, &stored)
     }
 
+    /// The text under a name, even if this `KafkaCluster` has saved it.
+    pub(crate) async fn newest(&self, name: &str) -> Outcome<Option<String>> {
+        let Some(stored) = self.request(self.client.read_backup_secret(name)).await? else { return Ok(None) };
+        self.backup.cipher.as_ref().map_err(Clone::clone)?.open(name, &stored).map(Some)
+    }
+
     /// Saves a user's entry; `None` withdraws it. The caller must retry after a failure.
     pub(crate) async fn save_user(&self, name: &str, text: Option<&str>) -> Outcome<()> {
         let outcome = if self.is_saved(name, text) { Ok(()) } else { self.write(name, text).await };
@@ -86,7 +99,7 @@ impl<'a, E: Env> SecretStore<'a, E> {
         outcome
     }
 
-    /// Withdraws the entry of a deleted user, for which there is no retry.
+    /// Withdraws the entry of a deleted user, whose resource does not retry.
     pub(crate) async fn withdraw_user(&self, name: &str) -> Outcome<()> {
         let outcome = self.save_user(name, None).await;
         self.entries.unsaved.lock().remove(name);

@@ -129,6 +129,8 @@ pub struct SecretRestoreStatus {
 pub enum SecretRestorePhase {
     /// The bucket has not been read yet, so the CAs may still be replaced.
     Pending,
+    /// The bucket is another cluster's. This one has CAs and passwords of its own until it takes the bucket over.
+    Drill,
     /// The CAs are restored, and the brokers get time to load them.
     Loading,
     /// The CAs are in use. Each user gets its credentials when its resource appears.

@@ -231,6 +231,20 @@ impl Ca {
         }
     }
 
+    /// The start of the replacement of a CA that another cluster has too. Clients keep working during the usual overlap, but
+    /// a clients CA signs nothing more, because the other cluster would accept that certificate.
+    ///
+    /// # Errors
+    /// If no key can be generated.
+    pub fn separated(&self, cluster: &KafkaCluster, now: Timestamp) -> Result<Self, PkiError> {
+        let own = generate(self.role, cluster, now)?;
+        let (signer, phase) = match self.role {
+            CaRole::Clients => (own, Phase::Retiring(self.signer.certificate.clone())),
+            CaRole::Listener => (self.signer.clone(), Phase::Publishing(own)),
+        };
+        Self::with_signer(self.role, signer, phase, self.request.clone())
+    }
+
     /// When the current phase of a replacement ends.
     fn next_step(&self, cluster: &KafkaCluster) -> Option<Timestamp> {
         let overlap = SignedDuration::from_mins(cluster.spec.ca_overlap_minutes());

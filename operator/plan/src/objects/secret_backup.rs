@@ -128,17 +128,23 @@ impl Cipher {
         if self.is_own(stored) {
             return Ok(None);
         }
+        self.open(name, stored).map(Some)
+    }
 
+    /// The text of an entry, whichever `KafkaCluster` has saved it.
+    ///
+    /// # Errors
+    /// The key does not open it.
+    pub fn open(&self, name: &str, stored: &[u8]) -> Result<String, SecretBackupError> {
         let mut keys = [&self.key].into_iter().chain(&self.previous_key);
-        let text = keys.find_map(|key| decrypt(key, name, stored)).ok_or_else(|| SecretBackupError {
+        keys.find_map(|key| decrypt(key, name, stored)).ok_or_else(|| SecretBackupError {
             reason: Reason::WrongBackupKey,
             message: format!(
                 "the key in Secret {} does not decrypt secrets/{name} in the bucket, or that object is corrupt: put the key \
                  that the backup was made with into the entry '{KEY}' or '{PREVIOUS_KEY}'",
                 self.secret_name
             ),
-        })?;
-        Ok(Some(text))
+        })
     }
 
     /// Checks that a cluster which has restored no secrets may save `plaintext` in place of a stored entry.

@@ -30,7 +30,12 @@ impl Team {
         };
 
         let mut manifest = manifests::cluster(Site::Drill, 1, self.setup.default_retention);
-        manifest["spec"]["config"] = self.git.find(&Resource::Cluster(Site::Main))?["spec"]["config"].clone();
+        let main = &self.git.find(&Resource::Cluster(Site::Main))?["spec"];
+        manifest["spec"]["config"] = main["config"].clone();
+        manifest["spec"]["remoteStorage"] = manifests::patched(
+            manifest["spec"]["remoteStorage"].take(),
+            &json!({"secretBackupKey": main["remoteStorage"]["secretBackupKey"]}),
+        );
         manifest["spec"]["restore"] = manifests::restore_field(&choice);
         if takes_over {
             manifest["spec"]["restore"]["takeOver"] = json!(true);
@@ -54,6 +59,7 @@ impl Team {
         } else if !self.is_takeover_refused() {
             self.sleep(RETENTION_CHECK_TIME).await;
             self.audit_topics(Site::Drill).await;
+            self.check_drill_credentials().await;
         }
 
         // The manual promises nothing for a drill that stays: it reads objects that the original may delete.

@@ -35,7 +35,7 @@ use secrets::{secret, writable};
 
 pub(in crate::cluster) use files::pending_sources;
 pub(in crate::cluster) use keytabs::condition as keytabs_condition;
-pub use saved_cas::{restored_cas, saved_cas};
+pub use saved_cas::{restored_cas, saved_cas, separated_cas};
 
 /// The next writes that secured listeners need.
 #[derive(Debug, Default)]

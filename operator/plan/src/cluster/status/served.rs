@@ -150,11 +150,13 @@ pub fn grants(facts: &Facts) -> Grants {
     let allows_workers = facts.cluster.metadata.annotations.get(ALLOW_WORKERS).is_some_and(|it| it == "true");
     grants.recovery = Recovery {
         cluster_uid: Some(facts.uid.clone()),
+        started_ms: crate::cluster::live::start::latest_ms(facts),
         has_backup: facts.cluster.spec.has_backup(),
         is_restored: restore.is_some(),
         is_unfinished: restore.as_ref().is_some_and(|it| !it.is_complete()),
         awaits_bucket: bucket_wait::holds_resources(facts),
         awaits_secrets: secret_backup::is_restoring(facts),
+        is_drill: secret_backup::is_drill(facts),
         holds_workers: restore.is_some_and(|it| it.drill) && !allows_workers,
     };
 

@@ -1,6 +1,6 @@
 //! The CAs of a cluster whose backup keeps them.
 
-use api::{SecretRestorePhase, SecretRestoreStatus};
+use api::{RestoreStatus, SecretRestorePhase, SecretRestoreStatus};
 use serde_json::json;
 
 use super::security::{MUTUAL, cluster};
@@ -73,4 +73,97 @@ fn a_running_cluster_that_gets_the_key_keeps_its_cas_and_its_pods() {
     );
     assert!(secret_backup(&world.facts).unwrap().cipher.is_ok());
     assert!(facts_for_users(&world.facts, &[]).secret_names.contains(&"backup-key".to_owned()));
+}
+
+/// A cluster whose brokers have completed a restore, and have not claimed the bucket.
+fn drill(mut cluster: KafkaCluster) -> World {
+    cluster.spec.restore = Some(Box::default());
+    let mut world = with_bucket(cluster);
+    world.facts.status.restore =
+        Some(RestoreStatus { phase: "Complete".to_owned(), drill: true, ..RestoreStatus::default() });
+    world
+}
+
+impl World {
+    fn enter(&mut self, phase: SecretRestorePhase) {
+        let has_restored = matches!(phase, SecretRestorePhase::Loading | SecretRestorePhase::Complete);
+        let time = has_restored.then(|| self.facts.now.clone());
+        self.facts.status.secret_restore = Some(SecretRestoreStatus { phase, time });
+    }
+}
+
+#[test]
+fn a_drill_gets_the_secrets_only_once_it_has_claimed_the_bucket() {
+    let mut world = drill(with_key());
+    assert_eq!(bucket_role(&world.facts), BucketRole::Drill);
+    world.enter(SecretRestorePhase::Drill);
+    world.after_minutes(1);
+
+    let recovery = grants(&world.facts).recovery;
+    let backup = secret_backup(&world.facts).unwrap();
+    assert!(recovery.is_drill && !recovery.awaits_secrets && !backup.restores && backup.location.is_none());
+    assert!(!world.published().is_empty() && world.condition("SecretsBackedUp").is_none());
+    assert_eq!(world.condition("BackupKeyVerified").unwrap().status, "Unknown");
+
+    // The takeover can still be refused.
+    world.facts.cluster.spec.restore.as_mut().unwrap().take_over = true;
+    assert!(is_in_drill_phase(&world.facts));
+    world.facts.status.restore.as_mut().unwrap().drill = false;
+    assert_eq!(bucket_role(&world.facts), BucketRole::Undecided);
+    assert!(is_in_drill_phase(&world.facts) && grants(&world.facts).recovery.is_drill);
+
+    world.facts.status.remote_location = Some("s3://b/p".to_owned());
+    assert_eq!(bucket_role(&world.facts), BucketRole::Owner);
+    assert!(awaits_secrets(&world.facts) && secret_backup(&world.facts).unwrap().location.is_none());
+}
+
+#[test]
+fn a_drill_that_gets_the_key_later_restores_the_secrets_too() {
+    let mut without_key = with_key();
+    without_key.spec.remote_storage.as_mut().unwrap().secret_backup_key = None;
+    let mut world = drill(without_key);
+    world.after_minutes(1);
+    assert!(grants(&world.facts).recovery.is_drill);
+
+    world.facts.cluster.spec.remote_storage = with_key().spec.remote_storage;
+    assert!(awaits_secrets(&world.facts));
+}
+
+#[test]
+fn a_drill_that_has_the_originals_cas_signs_nothing_more_with_them() {
+    let original = World::serving(cluster(MUTUAL, ""));
+    let shared = clients_ca(&original.facts).unwrap();
+    let mut world = drill(with_key());
+    for secret in restored_cas(&world.facts, &saved_cas(&original.facts).unwrap()).unwrap() {
+        world.facts.objects.insert(secret.id(), secret);
+    }
+    world.enter(SecretRestorePhase::Complete);
+    assert!(has_owners_cas(&world.facts) && grants(&world.facts).recovery.awaits_secrets);
+
+    for secret in separated_cas(&world.facts, world.time()).unwrap() {
+        world.facts.objects.insert(secret.id(), secret);
+    }
+    world.enter(SecretRestorePhase::Drill);
+    world.after_minutes(1);
+    assert!(!has_owners_cas(&world.facts));
+    assert_ne!(clients_ca(&world.facts).unwrap(), shared);
+    assert!(!world.entry("demo-clients-ca", "ca.key").contains(&shared.key));
+
+    // Its present clients keep working.
+    assert!(world.entry("demo-clients-ca-cert", "ca.crt").contains(&shared.certificate));
+    assert!(world.published().starts_with(&original.published()));
+}
+
+#[test]
+fn a_drill_does_not_import_the_originals_clients_ca() {
+    let mut importing = with_key();
+    importing.spec.restore = Some(Box::default());
+    importing.spec.certificate_authorities =
+        api::from_yaml("clients: {ca: {secretName: old}, privateKey: {secretName: old}}").unwrap();
+
+    let mut world = World::secured(importing);
+    let imported = crate::objects::pki::strimzi::ca(world.time());
+    world.give("old", &[("ca.crt", &imported.certificate), ("ca.key", &imported.key)]);
+    world.settle();
+    assert_ne!(clients_ca(&world.facts).unwrap(), imported);
 }

@@ -9,7 +9,7 @@ const MAIN: Resource = Resource::Cluster(Site::Main);
 const OTHER_KEY: &str = "dnV0c3JxcG9ubWxramloZ2ZlZGNiYTk4NzY1NDMyMTA=";
 
 impl Team {
-    async fn await_cluster(&self, is_done: impl Fn(&Value) -> bool) -> Arc<Value> {
+    pub(super) async fn await_cluster(&self, is_done: impl Fn(&Value) -> bool) -> Arc<Value> {
         let holds = |team: &Team| team.live(&MAIN).is_some_and(|cluster| is_done(&cluster));
         assert!(self.wait_until(300 * SECOND, holds).await, "{:?}", self.live(&MAIN));
         self.live(&MAIN).unwrap()
@@ -22,19 +22,19 @@ impl Team {
         crate::object::secret_value(&self.harness.get(SECRET, user).unwrap(), "password").unwrap()
     }
 
-    async fn add_reader(&mut self, user: &'static str) -> String {
+    pub(super) async fn add_reader(&mut self, user: &'static str) -> String {
         let spec =
             json!({"authorization": {"type": "simple", "acls": [manifests::read_acl("allow", TOPIC)]}});
         self.add(&Resource::User(user), &spec).await.unwrap();
         self.password(user).await
     }
 
-    async fn reads(&self, user: &str, password: &str) -> bool {
+    pub(super) async fn reads(&self, user: &str, password: &str) -> bool {
         let readable = reader::try_login(&self.harness, user, password, &[TOPIC.to_owned()].into()).await;
         readable.ok().unwrap().is_some_and(|topics| topics.contains(TOPIC))
     }
 
-    async fn back_up_secrets(&mut self) {
+    pub(super) async fn back_up_secrets(&mut self) {
         self.edit(self.git.patched(&MAIN, &manifests::secret_backup()).unwrap()).await.unwrap();
         self.await_cluster(|cluster| is_true(cluster, "SecretsBackedUp")).await;
         self.sleep(30 * SECOND).await;
@@ -161,5 +161,41 @@ fn a_key_that_comes_after_the_rebuild_replaces_nothing_and_a_lost_one_holds_no_n
             .await;
         let new_password = team.add_reader("bob").await;
         assert!(team.reads("bob", &new_password).await);
+    });
+}
+
+#[test]
+fn a_drill_only_tests_the_key_and_gets_the_passwords_at_its_takeover() {
+    with_team(UNLIMITED, async |team| {
+        let original = team.add_reader("alice").await;
+        team.back_up_secrets().await;
+
+        team.drill(Pick::Latest, /* is_exact */ false, /* takes_over */ false).await.unwrap();
+        assert!(team.cluster_has(Site::Drill, "BackupKeyVerified"));
+        assert_eq!(team.passwords.len(), 2, "the drill has handed out a password");
+        team.delete_drill().await.unwrap();
+
+        // Only without the original can the drill's user have the same resource name, as it would in another namespace.
+        team.lose_cluster(Site::Main).await.unwrap();
+        team.lose_user("alice");
+        team.sleep(10 * SECOND).await;
+        team.set_restore(json!({})).await.unwrap();
+        team.recover(Pick::Latest, /* cleans_up */ false).await.unwrap();
+        team.await_cluster(|cluster| is_true(cluster, "Ready") && is_true(cluster, "BackupKeyVerified"))
+            .await;
+
+        let in_drill = team.password("alice").await;
+        assert_ne!(in_drill, original);
+        let only_in_drill = team.add_reader("bob").await;
+        assert!(team.reads("alice", &in_drill).await && !team.reads("alice", &original).await);
+
+        team.set_restore(json!({"takeOver": true})).await.unwrap();
+        team.await_cluster(|cluster| is_true(cluster, "Ready") && is_true(cluster, "SecretsBackedUp")).await;
+        team.sleep(20 * SECOND).await;
+        assert_eq!(team.password("alice").await, original);
+        assert!(team.reads("alice", &original).await && !team.reads("alice", &in_drill).await);
+
+        let renewed = team.password("bob").await;
+        assert!(team.reads("bob", &renewed).await && !team.reads("bob", &only_in_drill).await);
     });
 }

@@ -4,6 +4,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Secret;
 
 use crate::cluster::live::listeners::{entries, secret_id};
+use crate::cluster::live::secret_backup;
 use crate::cluster::{Facts, Problem};
 use crate::objects::ca::{Ca, CaRole, Origin};
 use crate::objects::object::TypedObject;
@@ -25,6 +26,11 @@ pub(super) fn pending(
     now: Timestamp,
 ) -> Result<Option<Ca>, Problem> {
     let Some(import) = role.import(&facts.cluster) else { return Ok(None) };
+    // A drill's manifest is a copy of the original's, which would accept every certificate that this CA signs.
+    if role == CaRole::Clients && secret_backup::is_drill(facts) {
+        return Ok(None);
+    }
+
     let field = format!("spec.certificateAuthorities.{}", role.name());
     let names = [&import.ca.secret_name, &import.private_key.secret_name];
     let source = format!("{} and {}", names[0], names[1]);

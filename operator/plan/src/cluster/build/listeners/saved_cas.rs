@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Secret;
 
 use super::secrets::{secret, writable};
@@ -44,6 +45,27 @@ pub fn restored_cas(facts: &Facts, text: &str) -> Result<Vec<Object>, SecretBack
         let id = secret_id(role.private_secret(&facts.cluster.metadata.name));
         writable::<Secret>(facts, &id).map_err(|problem| failed(&problem.message))?;
         secrets.push(kept_with_volumes(facts, secret(facts, &id, entries)));
+    }
+    Ok(secrets)
+}
+
+/// The private Secrets with which a drill gives up the CAs of its bucket's owner.
+///
+/// # Errors
+/// No key can be generated.
+pub fn separated_cas(facts: &Facts, now: Timestamp) -> Result<Vec<Object>, SecretBackupError> {
+    let mut secrets = Vec::new();
+    for role in CaRole::ALL {
+        // The spec asks for that listener CA, which admits no client.
+        if role == CaRole::Listener && role.import(&facts.cluster).is_some() {
+            continue;
+        }
+        let Some(shared) = stored_ca(facts, role) else { continue };
+
+        let own = shared.separated(&facts.cluster, now);
+        let own = own.map_err(|error| SecretBackupError::transient("give the drill its own CAs", &error))?;
+        let id = secret_id(role.private_secret(&facts.cluster.metadata.name));
+        secrets.push(kept_with_volumes(facts, secret(facts, &id, own.to_entries())));
     }
     Ok(secrets)
 }
