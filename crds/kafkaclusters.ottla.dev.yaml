@@ -118,7 +118,9 @@ spec:
                     description: If false, ACLs are stored and each denial is logged, but every request is allowed.
                     type: boolean
                   superUsers:
-                    description: Users that have every right, for example `admin` or `CN=admin`. The prefix `User:` is optional.
+                    description: |-
+                      Users that have every right, for example `admin` or `CN=admin`. The prefix `User:` is optional.
+                      A group cannot be a super user.
                     items:
                       maxLength: 256
                       minLength: 1
@@ -145,6 +147,11 @@ spec:
                   message: write one user in each entry, without ';', control characters, or white space at either end
                   reason: FieldValueForbidden
                   rule: "!has(self.superUsers) || self.superUsers.all(user, user != 'User:' && !user.matches('[;\\\\p{Cc}]|^(User:)?\\\\pZ|\\\\pZ$'))"
+                - fieldPath: .superUsers
+                  message: "a group cannot be a super user, and Group:NAME would give every right to a user of that name: remove the entry, and give the group ACLs with a KafkaUser that has principalType: Group"
+                  optionalOldSelf: true
+                  reason: FieldValueForbidden
+                  rule: "!has(self.superUsers) || self.superUsers.all(user, !user.matches('^(?i)group:')) || oldSelf.hasValue() && oldSelf.value() == self"
               bootstrapServices:
                 description: Further bootstrap Services, such as those of the cluster that this one replaces. A change restarts no pod.
                 items:
@@ -547,6 +554,11 @@ spec:
                         message: use a lower-case DNS name, such as cluster.local
                         reason: FieldValueForbidden
                         rule: "!has(self.clusterDomain) || self.clusterDomain.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')"
+                    allowAnonymous:
+                      description: |-
+                        Confirms that anyone who reaches the listener may use it without a login. A new listener for clients outside
+                        Kubernetes needs this or `authentication`. The NetworkPolicy then admits all, unless `networkPolicyPeers` is set.
+                      type: boolean
                     authentication:
                       description: How clients authenticate. If not set, every client is the user `ANONYMOUS`.
                       properties:
@@ -746,7 +758,7 @@ spec:
                         tokenType:
                           description: |-
                             For `oauth`: the type that a token must have in its claim `typ` or `token_type`, or in the `typ` of its header.
-                            `Bearer` refuses Keycloak's ID tokens, and `at+jwt` those of a provider that follows RFC 9068.
+                            Use `at+jwt` for a provider that follows RFC 9068. A token that declares itself an ID token is refused, unless this is `ID`.
                           maxLength: 64
                           minLength: 1
                           type: string
@@ -1209,7 +1221,9 @@ spec:
                       minLength: 1
                       type: string
                     networkPolicyPeers:
-                      description: The clients that the cluster's NetworkPolicy admits to this listener. If not set, it admits all.
+                      description: |-
+                        The clients that the cluster's NetworkPolicy admits to this listener. If not set, it admits all, but to an `internal`
+                        or `cluster-ip` listener without `authentication` or `allowAnonymous` only the cluster's own and granted namespaces.
                       items:
                         description: Clients that may connect, as in a NetworkPolicy.
                         properties:
@@ -1518,6 +1532,10 @@ spec:
                     message: "whoever reads a ServiceAccount's token can log in with it: set tls: true"
                     reason: FieldValueForbidden
                     rule: self.tls || !has(self.authentication) || self.authentication.type != 'service-account'
+                  - fieldPath: .allowAnonymous
+                    message: "a listener with authentication admits no anonymous clients: remove either field"
+                    reason: FieldValueForbidden
+                    rule: "!has(self.authentication) || !has(self.allowAnonymous) || !self.allowAnonymous"
                   - fieldPath: .gateway
                     message: "type gateway needs gateway.parentRefs, and no other type uses them: change the type or the field"
                     reason: FieldValueForbidden
@@ -1574,6 +1592,11 @@ spec:
                     message: "brokers behind a shared load balancer have no Services of their own: move loadBalancerIP, labels and annotations to bootstrap"
                     reason: FieldValueForbidden
                     rule: "!has(self.service) || !has(self.service.shared) || !self.service.shared || !has(self.brokers) || !self.brokers.exists(it, has(it.loadBalancerIP) || has(it.labels) || has(it.annotations))"
+                  - fieldPath: .authentication
+                    message: "anyone who reaches this listener from outside Kubernetes could use it without a login: set authentication, or confirm that with allowAnonymous: true"
+                    optionalOldSelf: true
+                    reason: FieldValueForbidden
+                    rule: self.type in ['internal', 'cluster-ip'] || has(self.authentication) || (has(self.allowAnonymous) && self.allowAnonymous) || (oldSelf.hasValue() && !(oldSelf.value().type in ['internal', 'cluster-ip'] || has(oldSelf.value().authentication) || (has(oldSelf.value().allowAnonymous) && oldSelf.value().allowAnonymous)))
                 maxItems: 16
                 minItems: 1
                 type: array
@@ -3753,8 +3776,8 @@ spec:
                     x-kubernetes-list-type: atomic
                   hash:
                     description: |-
-                      Hash of the desired state. With `spec.changes.mode: Approve`, set the `ottla.dev/approved-plan`
-                      annotation to this value to approve the plan.
+                      Hash of the desired state. Set the `ottla.dev/approved-plan` annotation to this value to approve the plan. That is
+                      needed with `spec.changes.mode: Approve`, and for a narrower NetworkPolicy.
                     type: string
                   moves:
                     description: Pending and ongoing partition reassignments, between brokers or between the volumes of one broker.
@@ -3993,8 +4016,8 @@ spec:
                         x-kubernetes-list-type: atomic
                       hash:
                         description: |-
-                          Hash of the desired state. With `spec.changes.mode: Approve`, set the `ottla.dev/approved-plan`
-                          annotation to this value to approve the plan.
+                          Hash of the desired state. Set the `ottla.dev/approved-plan` annotation to this value to approve the plan. That is
+                          needed with `spec.changes.mode: Approve`, and for a narrower NetworkPolicy.
                         type: string
                       moves:
                         description: Pending and ongoing partition reassignments, between brokers or between the volumes of one broker.
@@ -4270,11 +4293,13 @@ spec:
                     description: |-
                       How far it is. The cluster and its other resources wait during `Pending` and `Loading`.
                       Pending: The bucket has not been read yet, so the CAs may still be replaced.
+                      Drill: The bucket is another cluster's. This one has CAs and passwords of its own until it takes the bucket over.
                       Loading: The CAs are restored, and the brokers get time to load them.
                       Complete: The CAs are in use. Each user gets its credentials when its resource appears.
                       NothingFound: The bucket had no secrets of an earlier `KafkaCluster`.
                     enum:
                     - Pending
+                    - Drill
                     - Loading
                     - Complete
                     - NothingFound
@@ -4344,7 +4369,7 @@ spec:
                     - count
                     type: object
                   suspendedUsers:
-                    description: The users with a restored password or ALLOW that is suspended, because no resource has claimed it.
+                    description: The users with a password or an ALLOW that is suspended, because no resource claims it.
                     properties:
                       count:
                         description: How many there are.
@@ -4360,6 +4385,21 @@ spec:
                     type: object
                   topics:
                     description: The topics without a `KafkaTopic`, except internal ones and the read-only copies of links.
+                    properties:
+                      count:
+                        description: How many there are.
+                        minimum: 0
+                        type: integer
+                      names:
+                        description: The first 50, each shortened to 300 bytes.
+                        items:
+                          type: string
+                        type: array
+                    required:
+                    - count
+                    type: object
+                  unclaimedUsers:
+                    description: Those of `users` that a `KafkaUser` has owned, and that have kept their access without having been released.
                     properties:
                       count:
                         description: How many there are.

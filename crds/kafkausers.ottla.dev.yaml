@@ -304,6 +304,21 @@ spec:
                 maxLength: 63
                 minLength: 1
                 type: string
+              deletionPolicy:
+                description: |-
+                  With `Retain`, deleting the resource releases the user from Git: it keeps its password, certificates, ACLs and
+                  quotas. It has an effect only in the cluster's own namespace. Defaults to `Delete`.
+                  Retain: The data is kept, and can be used again if the resource is recreated.
+                  Delete: The data is deleted.
+                enum:
+                - Retain
+                - Delete
+                type: string
+              expectsPassword:
+                description: |-
+                  If true, the user logs in with a SCRAM password that is set by other means, and is not ready while Kafka has
+                  none. `ottla export` sets it, because it cannot export a password. It has no effect beside `authentication`.
+                type: boolean
               listener:
                 description: |-
                   Name of the listener whose address and CA certificates the Secret contains. Defaults to a listener
@@ -536,6 +551,9 @@ spec:
                 - User
                 - Group
                 type: string
+              savedInBackup:
+                description: True once the user's credentials have been saved in the cluster's backup, from which its deletion withdraws them.
+                type: boolean
               seal:
                 description: "Outside the cluster's namespace: the operator's signature of `username`, `managed` and `certificates`."
                 type: string

@@ -21,7 +21,7 @@ spec:
   - name: internal
     port: 9092
     type: internal
-    networkPolicyPeers:               # only pods of this namespace
+    networkPolicyPeers:               # only pods of this namespace, even if others get a grant
     - podSelector: {}
   - name: external
     port: 9094                        # the bootstrap port

@@ -7,4 +7,4 @@ spec:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:
   - {name: internal, port: 9092, type: internal}
-  - {name: external, port: 9094, type: gateway, tls: true, gateway: {parentRefs: [{name: g}]}, advertised: {host: "k-{nodeId}.example.com"}}
+  - {name: external, port: 9094, type: gateway, allowAnonymous: true, tls: true, gateway: {parentRefs: [{name: g}]}, advertised: {host: "k-{nodeId}.example.com"}}

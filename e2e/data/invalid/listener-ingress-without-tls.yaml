@@ -7,4 +7,4 @@ spec:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:
   - {name: internal, port: 9092, type: internal}
-  - {name: external, port: 9094, type: ingress, bootstrap: {host: k.example.com}, advertised: {host: "k-{nodeId}.example.com"}}
+  - {name: external, port: 9094, type: ingress, allowAnonymous: true, bootstrap: {host: k.example.com}, advertised: {host: "k-{nodeId}.example.com"}}

@@ -7,4 +7,4 @@ spec:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:
   - {name: internal, port: 9092, type: internal}
-  - {name: external, port: 9094, type: nodeport, networkPolicyPeers: [{ipBlock: {cidr: 192.0.2.0/33}}]}
+  - {name: external, port: 9094, type: nodeport, allowAnonymous: true, networkPolicyPeers: [{ipBlock: {cidr: 192.0.2.0/33}}]}

@@ -7,4 +7,4 @@ spec:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:
   - {name: internal, port: 9092, type: internal}
-  - {name: external, port: 9094, type: nodeport, route: {labels: {shard: kafka}}}
+  - {name: external, port: 9094, type: nodeport, allowAnonymous: true, route: {labels: {shard: kafka}}}

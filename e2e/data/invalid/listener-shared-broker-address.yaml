@@ -7,4 +7,4 @@ spec:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:
   - {name: internal, port: 9092, type: internal}
-  - {name: external, port: 9094, type: loadbalancer, service: {shared: true}, brokers: [{nodeId: 0, port: 9100, loadBalancerIP: 192.0.2.1}]}
+  - {name: external, port: 9094, type: loadbalancer, allowAnonymous: true, service: {shared: true}, brokers: [{nodeId: 0, port: 9100, loadBalancerIP: 192.0.2.1}]}

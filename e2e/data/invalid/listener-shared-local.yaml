@@ -7,4 +7,4 @@ spec:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:
   - {name: internal, port: 9092, type: internal}
-  - {name: external, port: 9094, type: loadbalancer, advertised: {basePort: 9100}, service: {shared: true, externalTrafficPolicy: Local}}
+  - {name: external, port: 9094, type: loadbalancer, allowAnonymous: true, advertised: {basePort: 9100}, service: {shared: true, externalTrafficPolicy: Local}}

@@ -7,4 +7,4 @@ spec:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:
   - {name: internal, port: 9092, type: internal}
-  - {name: external, port: 9094, type: gateway, advertised: {host: k.example.com, basePort: 9100}, gateway: {routeKind: TCPRoute, parentRefs: [{name: g, sectionName: s}]}}
+  - {name: external, port: 9094, type: gateway, allowAnonymous: true, advertised: {host: k.example.com, basePort: 9100}, gateway: {routeKind: TCPRoute, parentRefs: [{name: g, sectionName: s}]}}

@@ -6,4 +6,4 @@ spec:
   pools:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 10Gi}}
   listeners:
-  - {name: internal, port: 9092, type: nodeport}
+  - {name: internal, port: 9092, type: nodeport, allowAnonymous: true}

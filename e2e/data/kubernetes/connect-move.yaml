@@ -20,7 +20,7 @@ spec:
   pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi}}]
   listeners:
   - {name: scram, port: 9093, type: internal, tls: true, authentication: {type: scram-sha-512}}
-  - {name: external, port: 9094, type: nodeport}
+  - {name: external, port: 9094, type: nodeport, allowAnonymous: true}
   # The stage reads the topics without a login.
   authorization: {type: simple, enforce: false}
   mirrorNamespaces: [{namespace: team, prefixes: [team.], access: [Write]}]

@@ -16,7 +16,7 @@ spec:
       limits: {memory: 1Gi}
   listeners:
   - {name: internal, port: 9092, type: internal}
-  - {name: external, port: 9094, type: nodeport, tls: false}
+  - {name: external, port: 9094, type: nodeport, allowAnonymous: true, tls: false}
   rack: {topologyKey: topology.kubernetes.io/zone}
   config:
     auto.create.topics.enable: "false"

@@ -10,6 +10,7 @@ spec:
     port: 9094
     type: route
     tls: true
+    allowAnonymous: true
     route: {labels: {shard: kafka}}
     certificate:
       issuerRef: {name: vault}

@@ -39,7 +39,10 @@ fn manifest(lab: &Lab) -> Result<String> {
     let text = std::fs::read_to_string(lab.context.root().join("examples/quickstart.yaml"))?;
     let internal = "  - {name: internal, port: 9092, type: internal}\n";
     ensure!(text.contains(internal), "the quickstart has no '{internal}'");
-    Ok(text.replace(internal, &format!("{internal}  - {{name: external, port: 9094, type: nodeport}}\n")))
+    Ok(text.replace(
+        internal,
+        &format!("{internal}  - {{name: external, port: 9094, type: nodeport, allowAnonymous: true}}\n"),
+    ))
 }
 
 /// A `KafkaTopic` of the quickstart's cluster, which deletes its topic.

@@ -286,8 +286,8 @@ pub struct PoolStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PlanStatus {
-    /// Hash of the desired state. With `spec.changes.mode: Approve`, set the `ottla.dev/approved-plan`
-    /// annotation to this value to approve the plan.
+    /// Hash of the desired state. Set the `ottla.dev/approved-plan` annotation to this value to approve the plan. That is
+    /// needed with `spec.changes.mode: Approve`, and for a narrower NetworkPolicy.
     pub hash: String,
     /// Whether the plan was approved and has begun. It then finishes even if the approval annotation is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -20,7 +20,12 @@ pub(crate) fn convert(kafka: &Field<'_>, node_ids: &BTreeMap<i32, i32>, context:
     let convert = |listener: &Field<'_>| {
         let converted = convert_one(listener, &templates, node_ids)?;
         let peers = context.peers(&listener.get("networkPolicyPeers"));
-        Some(merged([converted, object([("networkPolicyPeers", peers)])]))
+
+        // Strimzi opens a listener without a login to all that it is exposed to, which Ottla does only on request.
+        let is_inside = converted["type"] == "internal" || converted["type"] == "cluster-ip";
+        let is_open = converted["authentication"].is_null() && (is_empty(&peers) || !is_inside);
+        let access = [("allowAnonymous", is_open.then_some(true).into()), ("networkPolicyPeers", peers)];
+        Some(merged([converted, object(access)]))
     };
 
     let mut listeners: Vec<Value> = field.items().iter().filter_map(convert).collect();
@@ -45,6 +50,10 @@ pub(crate) fn convert(kafka: &Field<'_>, node_ids: &BTreeMap<i32, i32>, context:
         ]));
     }
     listeners.into()
+}
+
+fn is_empty(peers: &Value) -> bool {
+    peers.as_array().is_none_or(Vec::is_empty)
 }
 
 fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<i32, i32>) -> Option<Value> {

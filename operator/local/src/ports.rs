@@ -174,6 +174,7 @@ mod tests {
             min_tls_version: None,
             certificate: None,
             authentication: None,
+            allow_anonymous: false,
             advertised: None,
             bootstrap: None,
             service: None,

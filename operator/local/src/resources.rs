@@ -379,6 +379,7 @@ impl Resources {
                     listener.certificate.as_ref().is_some_and(|it| it.common_name.is_some()),
                 ),
                 ("certificate.subject", listener.certificate.as_ref().is_some_and(|it| it.subject.is_some())),
+                ("allowAnonymous", listener.allow_anonymous),
                 ("networkPolicyPeers", listener.network_policy_peers.is_some()),
             ];
             let set = for_listener.iter().filter(|(_, is_set)| *is_set);

@@ -25,9 +25,11 @@ use live::ownership::owned;
 
 pub use build::Held;
 pub use build::configuration::ConfigChange;
+pub use build::exposure::narrowing::Narrowing;
 pub use build::exposure::{SLICE_MANAGER, may_have_routes, nodes_with_addresses, route_ids};
 pub use build::listeners::{
     CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling, restored_cas, saved_cas,
+    separated_cas,
 };
 pub use build::restart_reasons::RestartReason;
 pub use build::restarts::{Restart, may_restart};
@@ -53,6 +55,7 @@ pub use live::health::{
 pub use live::identity::{Identity, nodes_with_new_volumes};
 pub use live::listeners::{Exposure, ROUTE_VERSIONS};
 pub use live::lost_volumes::{Machine, empty_volumes, unschedulable_volumes};
+pub use live::network_policy::{ClientPod, ConnectedClient, Connections};
 pub use live::new_volumes::{awaited_expansion, needs_replica_bytes};
 pub use live::ownership::{Owner, is_disposable, owner};
 pub use live::pods::{
@@ -63,7 +66,9 @@ pub use live::pools::is_reassigning;
 pub use live::registry::{REGISTRY, registry_ids};
 pub use live::restart_request::{CANCEL_RESTART, cancelled_restart};
 pub use live::restore::is_restoring;
-pub use live::secret_backup::{awaits_secrets, secret_backup};
+pub use live::secret_backup::{
+    BucketRole, awaits_secrets, bucket_role, has_owners_cas, is_in_drill_phase, secret_backup,
+};
 pub use live::service_accounts::{SIGNING_KEYS_CURRENT, ServiceAccountFacts};
 pub use live::stale::is_stale;
 pub use live::terminating_pvcs::{blocks_evictions, nodes_with_terminating_pvcs, stop_problem};

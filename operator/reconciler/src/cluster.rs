@@ -9,6 +9,7 @@ mod backup;
 mod brokers;
 mod certificates;
 mod client_zones;
+mod connections;
 pub(crate) mod diagnosis;
 mod exposure;
 mod features;

@@ -37,7 +37,7 @@ pub fn previewed(lab: &Lab) -> Result<()> {
     };
     let same = plan(&manifest)?;
     ensure!(same.contains("the running cluster is unchanged"), "{same}");
-    let listener = "port: 9094, type: nodeport}\n";
+    let listener = "port: 9094, type: nodeport, allowAnonymous: true}\n";
     let config = format!("{listener}  config: {{num.partitions: 3, log.retention.ms: 86400000}}\n");
     let changed = plan(&manifest.replace(listener, &config))?;
     let grown = plan(&manifest.replace("replicas: 1", "replicas: 3"))?;

@@ -41,8 +41,12 @@ pub fn racks(lab: &Lab) -> Result<()> {
     let internal = "  - {name: internal, port: 9092, type: internal}\n";
     let manifest = std::fs::read_to_string(lab.context.root().join("examples/separate-controllers.yaml"))?;
     ensure!(manifest.contains(internal), "the example has no '{internal}'");
+
+    // The stage `upgrades` creates the cluster with the previous release, whose CRD may lack the field.
+    let crd = lab.get("crd/kafkaclusters.ottla.dev")?.to_string();
+    let consent = if crd.contains("allowAnonymous") { ", allowAnonymous: true" } else { "" };
     let more = format!(
-        "{internal}  - {{name: external, port: 9094, type: nodeport}}\n  rack: {{topologyKey: {RACK_LABEL}}}\n"
+        "{internal}  - {{name: external, port: 9094, type: nodeport{consent}}}\n  rack: {{topologyKey: {RACK_LABEL}}}\n"
     );
     lab.apply(&manifest.replace(internal, &more))?;
     let cluster = format!("kafkacluster/{CLUSTER}");

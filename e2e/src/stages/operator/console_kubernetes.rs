@@ -41,7 +41,7 @@ kind: KafkaCluster
 metadata: {name: open}
 spec:
   pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi}}]
-  listeners: [{name: plain, port: 9092, type: internal}, {name: external, port: 9094, type: nodeport}]
+  listeners: [{name: plain, port: 9092, type: internal}, {name: external, port: 9094, type: nodeport, allowAnonymous: true}]
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::{self, Kubernetes, Options, Version};
 use crate::harness::tally::{Checks, Tally};
-use crate::harness::{process, yaml};
+use crate::harness::{process, wait, yaml};
 
 const HELM_LIMIT: Duration = Duration::from_secs(120);
 
@@ -50,6 +50,7 @@ fn check_all(context: &Context, api: &Api, mut check: impl FnMut(&str, Result<()
     }
 
     check("defaults are filled in", api.defaults());
+    check("only a new external listener needs a login or allowAnonymous", api.anonymous_listener(context));
     check("only a new external cluster must choose its mode", api.external_mode(context));
     check("a list without merge keys is stored as it is written", api.acls(context));
     check("config values are stored as the operator reads them", api.config_values(context));
@@ -59,6 +60,8 @@ fn check_all(context: &Context, api: &Api, mut check: impl FnMut(&str, Result<()
 
     check("kubectl get shows the printer columns", api.columns());
     check("ottla plan refuses the same updates", transitions::compare(context, api.0));
+    // Last, because it replaces a CRD.
+    check("a stored cluster may keep a group among its super users", api.stored_group(context));
     Ok(())
 }
 
@@ -308,6 +311,41 @@ impl Api<'_> {
         Ok(())
     }
 
+    /// A cluster that was stored before the rule existed still takes its status and other changes.
+    fn stored_group(&self, context: &Context) -> Result<()> {
+        let rules = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/authorization/x-kubernetes-validations";
+        let removal = json!([{"op": "remove", "path": rules}]).to_string();
+        self.0
+            .kubectl(&["patch", "crd/kafkaclusters.ottla.dev", "--type=json", "-p", &removal])?
+            .success("patch")?;
+
+        let file = context.root().join("e2e/data/invalid/super-user-group.yaml").display().to_string();
+        self.0.kubectl(&["create", "namespace", "stored"])?.success("create")?;
+        wait::until_slowly("the CRD without the rule", HELM_LIMIT, || {
+            Ok(self.0.kubectl(&["create", "-n", "stored", "-f", &file])?.status.success().then_some(()))
+        })?;
+
+        let crd = context.root().join("crds/kafkaclusters.ottla.dev.yaml").display().to_string();
+        self.0.kubectl(&["replace", "-f", &crd])?.success("replace")?;
+        let patch = |part: &str, patch: &str| {
+            self.0.kubectl(&["patch", "-n", "stored", "okc/demo", "--type=merge", part, "-p", patch])
+        };
+        wait::until_slowly("the refusal of another group", HELM_LIMIT, || {
+            let added =
+                patch("--dry-run=server", r#"{"spec": {"authorization": {"superUsers": ["Group:b"]}}}"#)?;
+            Ok(added.text().contains("a group cannot be a super user").then_some(()))
+        })?;
+
+        for (part, change) in [
+            ("--subresource=status", r#"{"status": {"observedGeneration": 1}}"#),
+            ("--dry-run=none", r#"{"spec": {"paused": true}}"#),
+            ("--dry-run=none", r#"{"spec": {"authorization": {"superUsers": ["admin"]}}}"#),
+        ] {
+            patch(part, change)?.success(change)?;
+        }
+        Ok(())
+    }
+
     /// Runs several at a time, because starting kubectl takes longer than its request.
     fn rejects_all(&self, files: &[PathBuf]) -> Vec<Result<()>> {
         std::thread::scope(|scope| {
@@ -341,6 +379,56 @@ impl Api<'_> {
 
     fn accepts(&self, file: &Path) -> Result<()> {
         self.0.kubectl(&["apply", "-f", &file.display().to_string()])?.success("kubectl apply").map(drop)
+    }
+
+    /// A listener that was exposed without a login before the rule existed keeps its manifest. No other becomes so.
+    fn anonymous_listener(&self, context: &Context) -> Result<()> {
+        const REFUSAL: &str = "confirm that with allowAnonymous: true";
+        const OUTSIDE: &str = "{name: out, port: 9094, type: nodeport}";
+
+        let file = context.scratch("anonymous-listener")?.join("cluster.yaml");
+        let apply = |name: &str, listeners: &str| {
+            let manifest = format!(
+                "apiVersion: ottla.dev/v1alpha1\nkind: KafkaCluster\nmetadata: {{name: {name}}}\nspec:\n  \
+                 pools: [{{name: nodes, roles: [broker, controller], replicas: 1, storage: {{size: 1Gi}}}}]\n  \
+                 listeners: [{{name: plain, port: 9092, type: internal}}, {listeners}]\n"
+            );
+            std::fs::write(&file, manifest)?;
+            self.0.kubectl(&["apply", "-f", &file.display().to_string()])
+        };
+
+        let rules = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/listeners/items/x-kubernetes-validations";
+        let removal = json!([{"op": "remove", "path": rules}]).to_string();
+        let crd = "crd/kafkaclusters.ottla.dev";
+        self.0.kubectl(&["patch", crd, "--type=json", "-p", &removal])?.success("patch")?;
+        wait::until_slowly("the CRD without the rule", HELM_LIMIT, || {
+            Ok(apply("exposed", OUTSIDE)?.status.success().then_some(()))
+        })?;
+
+        let definition = context.root().join("crds/kafkaclusters.ottla.dev.yaml").display().to_string();
+        self.0.kubectl(&["replace", "-f", &definition])?.success("replace")?;
+        let mut attempts = 0..;
+        wait::until_slowly("the refusal of a new cluster", HELM_LIMIT, || {
+            let name = format!("exposed-{}", attempts.next().unwrap_or_default());
+            Ok(apply(&name, OUTSIDE)?.text().contains(REFUSAL).then_some(()))
+        })?;
+
+        for (listeners, is_accepted) in [
+            ("{name: out, port: 9095, type: loadbalancer}", true),
+            ("{name: other, port: 9094, type: nodeport}", false),
+            ("{name: out, port: 9094, type: nodeport, allowAnonymous: true}", true),
+            (OUTSIDE, false),
+            ("{name: out, port: 9094, type: nodeport, authentication: {type: scram-sha-512}}", true),
+            (OUTSIDE, false),
+            ("{name: out, port: 9094, type: cluster-ip}", true),
+            (OUTSIDE, false),
+        ] {
+            let output = apply("exposed", listeners)?;
+            let is_right =
+                if is_accepted { output.status.success() } else { output.text().contains(REFUSAL) };
+            ensure!(is_right, "{listeners}: {}", output.text());
+        }
+        Ok(())
     }
 
     /// The manifest of an existing resource may go on lacking the field, whichever way a GitOps tool writes it.

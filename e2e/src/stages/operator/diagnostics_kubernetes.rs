@@ -34,7 +34,7 @@ spec:
     template:
       metadata: {annotations: {example.com/note: MARKED-annotation}}
       spec: {containers: [{name: broker, env: [{name: LICENCE, value: MARKED-variable}]}]}
-  listeners: [{name: plain, port: 9092, type: internal}, {name: external, port: 9094, type: nodeport}]
+  listeners: [{name: plain, port: 9092, type: internal}, {name: external, port: 9094, type: nodeport, allowAnonymous: true}]
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster

@@ -409,7 +409,7 @@ fn conflict(reconciled: &mut ReconciledCluster) -> Result<()> {
 
 fn listener(reconciled: &mut ReconciledCluster) -> Result<()> {
     let uid = reconciled.pod_uid()?;
-    let listeners = "  - {name: external, port: 9094, type: nodeport}";
+    let listeners = "  - {name: external, port: 9094, type: nodeport, allowAnonymous: true}";
     reconciled.apply(listeners)?;
     reconciled.wait_restart(&uid)?;
     let port = reconciled.object("service", "demo-external-1")?["spec"]["ports"][0]["nodePort"].clone();

@@ -48,7 +48,7 @@ spec:
   listeners:
   - {name: internal, port: 9092, type: internal}
   - {name: secure, port: 9093, type: internal, tls: true, authentication: {type: scram-sha-512}}
-  - {name: external, port: 9094, type: nodeport}
+  - {name: external, port: 9094, type: nodeport, allowAnonymous: true}
   - {name: pods, port: 9095, type: internal, tls: true, authentication: {type: service-account}}
   authorization: {type: simple, enforce: false}
 ---

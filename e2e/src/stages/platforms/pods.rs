@@ -40,7 +40,7 @@ fn cluster(name: &str, pool: &str, spec: &str) -> String {
     format!(
         "---\napiVersion: ottla.dev/v1alpha1\nkind: KafkaCluster\nmetadata: {{name: {name}}}\nspec:\n  pools: [{{name: nodes, \
          roles: [broker, controller], replicas: 1, storage: {{size: 1Gi}}, {pool}}}]\n  listeners: [{{name: internal, port: \
-         9092, type: internal}}, {{name: external, port: 9094, type: nodeport}}]\n  {spec}\n"
+         9092, type: internal}}, {{name: external, port: 9094, type: nodeport, allowAnonymous: true}}]\n  {spec}\n"
     )
 }
 

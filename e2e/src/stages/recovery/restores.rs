@@ -52,7 +52,7 @@ fn objects(lab: &Lab) -> Result<()> {
         spec: {cluster: c, authentication: {type: scram-sha-512}}\n---\n\
         apiVersion: ottla.dev/v1alpha1\nkind: KafkaMirrorLink\nmetadata: {name: l}\n\
         spec: {source: {cluster: c}, target: {cluster: d}, mode: OffsetPreserving}\n";
-    let listeners = format!("{SCRAM}, {{name: external, port: 9094, type: nodeport}}");
+    let listeners = format!("{SCRAM}, {{name: external, port: 9094, type: nodeport, allowAnonymous: true}}");
     // The link needs a user for this target.
     let target = cluster("d", 1, "")
         .replace("type: internal", "type: internal, authentication: {type: scram-sha-512}");

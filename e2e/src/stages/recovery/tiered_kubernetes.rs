@@ -219,7 +219,7 @@ fn apply_cluster(lab: &Lab, brokers: u32, storage: &Value) -> Result<()> {
         ],
         "listeners": [
             {"name": "internal", "port": 9092, "type": "internal"},
-            {"name": "external", "port": 9094, "type": "nodeport"},
+            {"name": "external", "port": 9094, "type": "nodeport", "allowAnonymous": true},
         ],
         "config": {"log.initial.task.delay.ms": 0, "log.retention.check.interval.ms": 1000},
         "changes": {"allowUnavailable": true},

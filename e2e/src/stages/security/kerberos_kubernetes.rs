@@ -49,7 +49,7 @@ spec:
   - {name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi}}
   listeners:
   - {name: internal, port: 9092, type: internal}
-  - {name: external, port: 9094, type: nodeport}
+  - {name: external, port: 9094, type: nodeport, allowAnonymous: true}
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic

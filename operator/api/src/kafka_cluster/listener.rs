@@ -18,7 +18,7 @@ pub use network_policy::*;
 /// A listener that clients connect to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = validations(rules::LISTENER, &[])))]
+#[schemars(extend("x-kubernetes-validations" = rules::listener_validations()))]
 pub struct Listener {
     /// Name of the listener, unique within the cluster: lowercase letters and digits, starting with a letter.
     #[schemars(length(min = 1, max = 11))]
@@ -41,6 +41,10 @@ pub struct Listener {
     /// How clients authenticate. If not set, every client is the user `ANONYMOUS`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authentication: Option<ListenerAuthentication>,
+    /// Confirms that anyone who reaches the listener may use it without a login. A new listener for clients outside
+    /// Kubernetes needs this or `authentication`. The NetworkPolicy then admits all, unless `networkPolicyPeers` is set.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_anonymous: bool,
     /// The addresses that the brokers give to clients, if not those that follow from the type.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub advertised: Option<Advertised>,
@@ -65,10 +69,26 @@ pub struct Listener {
     /// For `route`: the OpenShift Routes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub route: Option<ListenerRoute>,
-    /// The clients that the cluster's NetworkPolicy admits to this listener. If not set, it admits all.
+    /// The clients that the cluster's NetworkPolicy admits to this listener. If not set, it admits all, but to an `internal`
+    /// or `cluster-ip` listener without `authentication` or `allowAnonymous` only the cluster's own and granted namespaces.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 32), extend("x-kubernetes-list-type" = "atomic"))]
     pub network_policy_peers: Option<Vec<NetworkPolicyPeer>>,
+}
+
+impl Listener {
+    /// Whether it is for clients outside Kubernetes.
+    pub fn is_external(&self) -> bool {
+        !matches!(self.kind, ListenerType::Internal | ListenerType::ClusterIp)
+    }
+
+    /// Whether the NetworkPolicy admits only the cluster's own and granted namespaces, because nothing else guards it.
+    pub fn admits_only_granted_namespaces(&self) -> bool {
+        self.authentication.is_none()
+            && !self.allow_anonymous
+            && self.network_policy_peers.is_none()
+            && !self.is_external()
+    }
 }
 
 /// How a listener is exposed.

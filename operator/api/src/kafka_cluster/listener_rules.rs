@@ -4,15 +4,17 @@ mod brokers;
 
 use std::net::IpAddr;
 
+use serde_json::Value;
+
 use super::rules::is_label;
 use super::{
     Advertised, ExternalTrafficPolicy, Listener, ListenerAuthenticationType, ListenerEndpoint,
     ListenerGateway, ListenerService, ListenerType, NetworkPolicyPeer, RouteKind,
 };
-use crate::rule::{Rule, check};
-use crate::{KafkaCluster, Violation};
+use crate::rule::{Rule, check, validation, validations};
+use crate::{KafkaCluster, KafkaClusterSpec, Violation};
 
-pub(super) const LISTENER: &[Rule<Listener>] = &[
+const LISTENER: &[Rule<Listener>] = &[
     Rule {
         field: "name",
         message: "use lower-case letters and digits, starting with a letter",
@@ -60,6 +62,12 @@ pub(super) const LISTENER: &[Rule<Listener>] = &[
         message: "whoever reads a ServiceAccount's token can log in with it: set tls: true",
         cel: "self.tls || !has(self.authentication) || self.authentication.type != 'service-account'",
         holds: |listener| listener.tls || listener.service_accounts().is_none(),
+    },
+    Rule {
+        field: "allowAnonymous",
+        message: "a listener with authentication admits no anonymous clients: remove either field",
+        cel: "!has(self.authentication) || !has(self.allowAnonymous) || !self.allowAnonymous",
+        holds: |it| it.authentication.is_none() || !it.allow_anonymous,
     },
     Rule {
         field: "gateway",
@@ -199,6 +207,18 @@ pub(super) const LISTENER: &[Rule<Listener>] = &[
     },
 ];
 
+/// The rules for a listener that did not break them before. An existing one keeps running, and its manifest keeps applying.
+const NEW_LISTENER: &[Rule<Listener>] = &[Rule {
+    field: "authentication",
+    message: "anyone who reaches this listener from outside Kubernetes could use it without a login: set authentication, \
+              or confirm that with allowAnonymous: true",
+    cel: "self.type in ['internal', 'cluster-ip'] || has(self.authentication) || \
+          (has(self.allowAnonymous) && self.allowAnonymous) || \
+          (oldSelf.hasValue() && !(oldSelf.value().type in ['internal', 'cluster-ip'] || has(oldSelf.value().authentication) || \
+          (has(oldSelf.value().allowAnonymous) && oldSelf.value().allowAnonymous)))",
+    holds: |it| !is_exposed_unasked(it),
+}];
+
 pub(super) const ADVERTISED: &[Rule<Advertised>] = &[
     Rule {
         field: "host",
@@ -298,6 +318,34 @@ pub(super) const PEER: &[Rule<NetworkPolicyPeer>] = &[
     },
 ];
 
+/// The `x-kubernetes-validations` of a listener.
+pub(super) fn listener_validations() -> Vec<Value> {
+    let mut all = validations(LISTENER, &[]);
+    for rule in NEW_LISTENER {
+        // With this, the API server evaluates a rule that reads `oldSelf` for a new listener too.
+        let mut for_new = validation(rule.field, rule.message, rule.cel);
+        for_new["optionalOldSelf"] = true.into();
+        all.push(for_new);
+    }
+    all
+}
+
+impl KafkaClusterSpec {
+    /// Why the API server refuses the listeners that are new or newly exposed. `old` is `None` for a new cluster.
+    pub fn new_listener_violations(&self, old: Option<&Self>) -> Vec<Violation> {
+        let old_listeners = old.map_or(&[][..], |old| &old.listeners);
+
+        let mut violations = Vec::new();
+        for (index, listener) in self.listeners.iter().enumerate() {
+            let old = old_listeners.iter().find(|old| old.name == listener.name);
+            if !old.is_some_and(is_exposed_unasked) {
+                check(NEW_LISTENER, &format!("spec.listeners[{index}]"), listener, &mut violations);
+            }
+        }
+        violations
+    }
+}
+
 /// Adds the violations of a cluster's listeners.
 pub(super) fn check_listeners(cluster: &KafkaCluster, violations: &mut Vec<Violation>) {
     let before = violations.len();
@@ -328,6 +376,10 @@ pub(super) fn check_listeners(cluster: &KafkaCluster, violations: &mut Vec<Viola
     if violations.len() == before {
         brokers::check(cluster, violations);
     }
+}
+
+fn is_exposed_unasked(listener: &Listener) -> bool {
+    listener.is_external() && listener.authentication.is_none() && !listener.allow_anonymous
 }
 
 fn has_ingresses_or_tls_routes(listener: &Listener) -> bool {

@@ -158,3 +158,19 @@ fn topics_of_a_watched_namespace_find_their_cluster() {
     assert_eq!(cluster["spec"]["adoptionNamespaces"], json!(["apps"]));
     assert_eq!(topic["spec"]["clusterNamespace"], "kafka");
 }
+
+#[test]
+fn a_listener_without_a_login_stays_as_open_as_it_was() {
+    const PEERS: &str = "networkPolicyPeers: [{podSelector: {matchLabels: {app: shop}}}]";
+    for (kind, fields, is_allowed) in [
+        ("internal", "", true),
+        ("internal", PEERS, false),
+        ("nodeport", "", true),
+        ("nodeport", PEERS, true),
+        ("nodeport", "authentication: {type: scram-sha-512}", false),
+    ] {
+        let input = kafka(fields, "", "").replace("type: internal", &format!("type: {kind}"));
+        let spec = first_spec(&(input + &pool("nodes", 1, "broker, controller", "")));
+        assert_eq!(spec["listeners"][0]["allowAnonymous"] == true, is_allowed, "{kind} {fields}");
+    }
+}

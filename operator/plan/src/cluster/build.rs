@@ -28,7 +28,7 @@ use super::validate::conflicts::Conflicts;
 use super::{Facts, Identity, Problem, Restart, stopped_sets};
 use crate::objects::object::Object;
 use configuration::ConfigChange;
-use exposure::{placement, policy};
+use exposure::{narrowing, placement};
 
 /// Changes to the running cluster that are deferred.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -108,7 +108,7 @@ fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) ->
     objects.push(services::service_account(cluster).into());
     objects.extend(exposure::objects(facts));
     objects.extend(budgets::budgets(facts).into_iter().map(Object::from));
-    objects.extend(policy::network_policy(cluster).map(Object::from));
+    objects.extend(narrowing::cluster_policy(facts).map(Object::from));
 
     let is_known =
         |identity: &&Identity| identity::is_stored(facts, identity) && certificates::are_stored(facts);

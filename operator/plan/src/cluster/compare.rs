@@ -13,6 +13,7 @@ use k8s_openapi::api::discovery::v1::EndpointSlice;
 use model::zones::CLIENT_ZONES_KEY;
 
 use super::build::configuration::ConfigChange;
+use super::build::exposure::narrowing::{self, Narrowing};
 use super::build::upkeep::Upkeep;
 use super::build::{Desired, Held, budgets, exposure, extra_metadata, stateful_set};
 use super::change::ObjectChange;
@@ -51,6 +52,8 @@ pub struct Plan {
     pub may_change_voters: bool,
     /// The changes that wait for approval, a maintenance window or the end of a pause. Restarts wait with them.
     pub held: Option<Held>,
+    /// The ports whose NetworkPolicy is still to be narrowed. They wait for an approval, and nothing waits with them.
+    pub narrowings: Vec<Narrowing>,
     /// The problems, most important first.
     pub problems: Vec<Problem>,
 }
@@ -116,6 +119,7 @@ fn from_spec(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -
         plan.problems.extend(approval::hold(facts));
         plan.held = Some(changes);
     }
+    add_narrowings(facts, &mut plan);
     if let Some(table) = client_zones::due_table(facts) {
         plan.configs.push(ConfigChange { key: CLIENT_ZONES_KEY.to_owned(), value: Some(table) });
     }
@@ -144,6 +148,20 @@ fn from_spec(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -
     add_corrections(facts, &mut plan, !allowed.updates);
     plan.problems.extend(service_problems);
     plan
+}
+
+/// Their approval also covers the other changes, so its request replaces that for those.
+fn add_narrowings(facts: &Facts, plan: &mut Plan) {
+    plan.narrowings = narrowing::pending(facts);
+    if plan.narrowings.is_empty() || narrowing::follow_from_upgrade(facts, &plan.narrowings) {
+        return;
+    }
+
+    if let Some(hold) = approval::narrowing_hold(facts) {
+        let other_hold = approval::hold(facts);
+        plan.problems.retain(|problem| Some(problem) != other_hold.as_ref());
+        plan.problems.push(hold);
+    }
 }
 
 /// Adds as much of a desired object as is allowed, or the problem of its name.

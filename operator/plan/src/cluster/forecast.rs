@@ -11,7 +11,7 @@ use api::{ClusterState, KafkaCluster, KafkaClusterStatus, Pool, RestoreStatus};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Pod, PodCondition, PodStatus, PodTemplateSpec};
 
-use super::build::exposure::placement;
+use super::build::exposure::{narrowing, placement};
 use super::build::{registry, restarts, stateful_set};
 use super::live::health::RESTORED;
 use super::live::{identity, restart_request};
@@ -51,6 +51,8 @@ pub struct Forecast {
     pub restarts_registry: bool,
     /// Descriptions of the advertised addresses that change.
     pub addresses: Vec<String>,
+    /// Descriptions of the narrower NetworkPolicies, which wait for an approval.
+    pub narrowings: Vec<String>,
 }
 
 /// The restart of one node.
@@ -93,6 +95,7 @@ pub fn forecast(running: Running<'_>, desired: &KafkaCluster) -> Forecast {
     let mut forecast = Forecast {
         restarts_registry: restarts_registry(&before, &after),
         addresses: placement::pending(&during),
+        narrowings: narrowing::pending(&during).iter().map(|it| it.describe(&during)).collect(),
         ..Forecast::default()
     };
     for facts in [&during, &after] {
@@ -183,6 +186,12 @@ fn with_running_pods(cluster: &KafkaCluster, status: KafkaClusterStatus) -> Fact
             }
         }
         facts.objects.insert(set.id(), set);
+    }
+
+    let for_registry = cluster.spec.enabled_registry().and_then(|it| narrowing::registry_policy(&facts, it));
+    for policy in narrowing::cluster_policy(&facts).into_iter().chain(for_registry) {
+        let policy = owned(&facts, policy);
+        facts.objects.insert(policy.id(), policy);
     }
     facts
 }

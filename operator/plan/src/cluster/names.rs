@@ -106,13 +106,15 @@ pub(crate) fn controller_pools(cluster: &KafkaCluster) -> impl Iterator<Item = &
 #[derive(Clone, Copy)]
 pub(crate) struct Names<'a>(pub(crate) &'a KafkaCluster);
 
+impl<'a> Names<'a> {
+    pub(crate) fn namespace(&self) -> &'a str {
+        self.0.metadata.namespace.as_deref().unwrap_or("default")
+    }
+}
+
 impl Names<'_> {
     fn cluster(&self) -> &str {
         &self.0.metadata.name
-    }
-
-    pub(crate) fn namespace(&self) -> &str {
-        self.0.metadata.namespace.as_deref().unwrap_or("default")
     }
 
     pub(crate) fn identity(&self) -> String {

@@ -166,8 +166,6 @@ metadata:
 spec:
   ingress:
   - ports:
-    - port: 9092
-      protocol: TCP
     - port: 9404
       protocol: TCP
     - port: 9405
@@ -184,6 +182,44 @@ spec:
     - port: 9090
       protocol: TCP
     - port: 9091
+      protocol: TCP
+  - from:
+    - podSelector: {}
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: ottla
+      podSelector:
+        matchLabels:
+          app.kubernetes.io/name: ottla-operator
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: ottla
+      podSelector:
+        matchLabels:
+          app.kubernetes.io/name: ottla-console
+    - podSelector:
+        matchLabels:
+          ottla.dev/cluster: quickstart
+    - namespaceSelector:
+        matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: In
+          values:
+          - ns
+      podSelector:
+        matchLabels:
+          app.kubernetes.io/name: ottla-mirror
+    - namespaceSelector:
+        matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: In
+          values:
+          - ns
+      podSelector:
+        matchLabels:
+          app.kubernetes.io/name: ottla-connect
+    ports:
+    - port: 9092
       protocol: TCP
   podSelector:
     matchLabels:
@@ -228,7 +264,7 @@ spec:
         kubectl.kubernetes.io/default-container: broker
         ottla.dev/broker: "{\"image\":\"ottla:1\",\"resources\":{\"requests\":{\"cpu\":\"100m\",\"memory\":\"128Mi\"}}}"
         ottla.dev/node-spec: "{\"version\":1,\"clusterName\":\"quickstart\",\"roles\":[\"broker\",\"controller\"],\"listeners\":[\"internal\"],\"interBrokerListener\":\"internal\",\"brokerCount\":1,\"config\":{}}"
-        ottla.dev/placement: "{\"version\":3,\"clusterId\":\"AAAAAAAAAAAAAAAAAAAAAA\",\"formedNodes\":[],\"domain\":\"quickstart-pods.ns.svc\",\"controllerPort\":9090,\"replicationPort\":9091,\"httpPort\":9404,\"listeners\":{\"internal\":{\"port\":9092}},\"controllers\":[\"quickstart-nodes-0.quickstart-pods.ns.svc:9090\"],\"initialControllers\":[\"0@quickstart-nodes-0.quickstart-pods.ns.svc:9090:AAAAAQAAAAAAAAAAAAAAAA\"]}"
+        ottla.dev/placement: "{\"version\":3,\"clusterId\":\"AAAAAAAAAAAAAAAAAAAAAA\",\"formedNodes\":[],\"startedMs\":1767225601000,\"domain\":\"quickstart-pods.ns.svc\",\"controllerPort\":9090,\"replicationPort\":9091,\"httpPort\":9404,\"listeners\":{\"internal\":{\"port\":9092}},\"controllers\":[\"quickstart-nodes-0.quickstart-pods.ns.svc:9090\"],\"initialControllers\":[\"0@quickstart-nodes-0.quickstart-pods.ns.svc:9090:AAAAAQAAAAAAAAAAAAAAAA\"]}"
       labels:
         app.kubernetes.io/instance: quickstart
         app.kubernetes.io/managed-by: ottla-operator

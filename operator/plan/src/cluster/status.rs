@@ -1,5 +1,6 @@
 //! Builds the status of a `KafkaCluster`.
 
+mod network;
 pub(super) mod plan;
 pub(super) mod preview;
 pub(super) mod registry;
@@ -100,6 +101,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
 
     conditions.extend(listeners::keytabs_condition(facts));
     conditions.extend(service_accounts::conditions(facts));
+    conditions.extend(network::condition(facts));
     conditions.extend(client_zones::condition(facts));
     conditions.extend(health::bucket_condition(facts));
     conditions.extend(health::recovery_conditions(facts));

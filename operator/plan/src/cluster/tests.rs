@@ -18,6 +18,7 @@ mod json;
 mod kerberos;
 mod listeners;
 mod lost_volumes;
+mod network_policies;
 mod pod_templates;
 mod point_requests;
 mod rebuilds;

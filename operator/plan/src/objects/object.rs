@@ -261,6 +261,22 @@ pub(crate) fn match_labels(labels: StringMap) -> LabelSelector {
     LabelSelector { match_labels: Some(labels), match_expressions: None }
 }
 
+/// Whether an object with these labels matches. An empty selector matches all.
+pub(crate) fn selects(selector: &LabelSelector, labels: &StringMap) -> bool {
+    selector.match_labels.iter().flatten().all(|(key, value)| labels.get(key) == Some(value))
+        && selector.match_expressions.iter().flatten().all(|term| {
+            let label = labels.get(&term.key);
+            let is_listed = term.values.iter().flatten().any(|value| label == Some(value));
+            match term.operator.as_str() {
+                "In" => is_listed,
+                "NotIn" => !is_listed,
+                "Exists" => label.is_some(),
+                "DoesNotExist" => label.is_none(),
+                _ => false,
+            }
+        })
+}
+
 /// The owner reference that makes one of Ottla's resources the controller of an object.
 pub(crate) fn controller_reference(kind: &str, name: &str, uid: &str) -> OwnerReference {
     OwnerReference {

@@ -150,6 +150,12 @@ reasons! {
         /// Every pod can log in with its ServiceAccount, and ACLs are not enforced or allow something to `User:*`.
         /// `Ready` stays `True`.
         OpenToAllPods,
+        /// The [NetworkPolicy](../concepts/listeners.md#network-policy) admits everyone to a listener without a login. `Ready`
+        /// stays `True`.
+        OpenWithoutLogin,
+        /// The same, because the policy is from an older operator. It is [narrowed](../concepts/listeners.md#narrowing-the-policy)
+        /// once you approve `status.plan`. `Ready` stays `True`.
+        OpenSinceUpgrade,
         /// The operator cannot read or store the API server's [signing keys](../operations/use-service-accounts.md#signing-keys).
         /// The brokers keep those that they have, and refuse tokens of a newer key.
         SigningKeysStale,
@@ -446,6 +452,9 @@ reasons! {
         WrongBackupKey,
         /// The bucket has the secrets of an earlier `KafkaCluster`, which this one has not restored and does not replace.
         OtherSecretsInBucket,
+        /// A drill has `secretBackupKey`, but the original has saved no secrets. After a rebuild, clients would need new CAs
+        /// and passwords.
+        NoSecretsInBucket,
         /// A request to save or read the operator's secrets in the bucket failed. The operator retries.
         SecretBackupFails,
         /// A `KafkaUser` has got the password or certificate back that it had before its cluster was rebuilt.
@@ -527,7 +536,7 @@ reasons! {
         PasswordForbidden,
         /// The [given password](../concepts/users.md#given-passwords) is not usable.
         PasswordInvalid,
-        /// The Secret or key of the given password does not exist.
+        /// The Secret or key of the given password does not exist, or Kafka has no password for a user with `expectsPassword`.
         PasswordNotFound,
         /// The named quota is above the namespace's `maxQuotas`. An existing user gets the maximum.
         QuotaNotGranted,
@@ -757,7 +766,7 @@ reasons! {
     }
 
     "Events" {
-        /// The ACLs of a deleted user are left, because authorization is off.
+        /// The ACLs of a deleted user cannot be deleted, because authorization is off. Its ALLOWs are suspended.
         AclsKept,
         /// The resource took over an existing topic or principal.
         Adopted,
@@ -781,6 +790,10 @@ reasons! {
         Revoked,
         /// A topic has [settings that can lose records or availability](../concepts/topics.md#risky-settings).
         RiskySettings,
+        /// Users have lost their resources without having been deleted, and [are suspended](../concepts/users.md#access-needs-a-resource).
+        UsersSuspended,
+        /// Users that a `KafkaUser` has owned [still have access](../concepts/users.md#access-needs-a-resource) without one.
+        UsersUnclaimed,
         /// The configs of a group were changed to match its `KafkaGroup`.
         GroupConfigured,
         /// A `KafkaSchema` has a new id or version.

@@ -1,5 +1,7 @@
 //! What a cluster's spec allows to the resources that name it, in its own namespace and in others.
 
+use std::collections::BTreeSet;
+
 use api::{ClusterState, KafkaClusterSpec, KafkaExternalClusterSpec, MirrorNamespace, Role, UserNamespace};
 
 use super::external::{self, External};
@@ -81,6 +83,14 @@ impl Grants {
     pub fn includes(&self, namespace: &str) -> bool {
         let has_topics = self.topic_namespaces.iter().any(|granted| granted == "*" || granted == namespace);
         has_topics || self.prefixes(namespace).is_some() || self.mirror_grant(namespace).is_some()
+    }
+
+    /// The namespaces that a grant of any kind names. `*` names none.
+    pub fn named_namespaces(&self) -> BTreeSet<&str> {
+        let with_users = self.user_namespaces.iter().map(|grant| &grant.namespace);
+        let with_links = self.mirror_namespaces.iter().map(|grant| &grant.namespace);
+        let all = self.topic_namespaces.iter().chain(with_users).chain(with_links);
+        all.map(String::as_str).filter(|namespace| *namespace != "*").collect()
     }
 
     /// The prefixes of a namespace in `userNamespaces`.

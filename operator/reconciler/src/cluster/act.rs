@@ -17,7 +17,9 @@ use super::observe::{Observed, Resource};
 use super::reconcile::Next;
 use super::scale::{self, Scaled};
 use super::write::{merge, problem, remove, write, write_problem};
-use super::{Worker, backup, brokers, features, listeners, lost_volumes, roll, secrets, volumes};
+use super::{
+    Worker, backup, brokers, connections, features, listeners, lost_volumes, roll, secrets, volumes,
+};
 use crate::catalog::Key;
 use crate::resources::kafka_clusters;
 
@@ -66,7 +68,7 @@ pub(super) async fn act<E: Env>(
     listener_problems.extend(restore_error.as_ref().and_then(secrets::stall));
     let secret_backup = match restore_error {
         Some(error) => Some(Err(error)),
-        None => Box::pin(secrets::save(worker, key, &facts, brokers)).await,
+        None => Box::pin(secrets::save_or_verify(worker, key, &facts, brokers)).await,
     };
     let plan = if has_written || has_restored { plan::cluster::plan(&facts) } else { plan };
 
@@ -86,6 +88,8 @@ pub(super) async fn act<E: Env>(
         problems.extend(features::change(client, &mut facts, &plan.features).await.err());
     }
 
+    facts.exposure.connections =
+        Box::pin(connections::observe(&worker.context, key, &facts, &plan, brokers)).await;
     let point_response = backup::request_point(&facts, brokers).await;
 
     let unavailable = match brokers.filter(|_| !plan.restarts.is_empty()) {

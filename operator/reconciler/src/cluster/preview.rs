@@ -5,7 +5,7 @@ use client::Client;
 use env::Env;
 use plan::cluster::Facts;
 
-use super::{Worker, roll, scale};
+use super::{Worker, connections, roll, scale};
 use crate::catalog::Key;
 
 /// The preview, if one is requested; stable for the same request. `client` is `None` when no broker is ready.
@@ -16,11 +16,13 @@ pub(super) async fn preview<E: Env>(
     client: Option<&Client<E>>,
 ) -> Option<PreviewStatus> {
     let (of, proposed) = plan::cluster::preview_request(facts)?;
-    let proposed = match proposed {
+    let mut proposed = match proposed {
         Ok(proposed) => proposed,
         Err(problem) => return Some(PreviewStatus { of, plan: None, problems: vec![problem] }),
     };
     let plan = plan::cluster::plan(&proposed);
+    proposed.exposure.connections =
+        Box::pin(connections::observe(&worker.context, key, &proposed, &plan, client)).await;
     let mut observed = Default::default();
     let mut unavailable = Default::default();
 

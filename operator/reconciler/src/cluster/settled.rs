@@ -43,6 +43,7 @@ pub(super) fn is_settled<E: Env>(
         features,
         restarts,
         held,
+        narrowings,
         cluster_id: _,
         may_scale: _,
         may_change_voters: _,
@@ -54,6 +55,7 @@ pub(super) fn is_settled<E: Env>(
         && features.is_empty()
         && restarts.is_empty()
         && held.is_none()
+        && narrowings.is_empty()
         && listener_plan.deletions.is_empty();
 
     let mut desired = objects.iter().chain(&listener_plan.objects);

@@ -1,4 +1,4 @@
-//! Topic policies, `maxUsers`, and the mode of an external cluster. Their verdict depends on what exists, because an
+//! Topic policies, `maxUsers`, new listeners, and the mode of an external cluster. Their verdict depends on what exists, because an
 //! existing violation may stay.
 
 use api::kafka_mirror_link::{LinkState, Side};
@@ -45,6 +45,7 @@ pub(crate) fn findings(old: &Fleet<'_>, new: &Fleet<'_>) -> Vec<Finding> {
     }
 
     all.extend(new.with_kind(Kind::Link).flat_map(|entry| admit_copies(old, new, entry)));
+    all.extend(new.with_kind(Kind::Cluster).flat_map(|entry| admit_listeners(old, entry)));
     let external_clusters = new.with_kind(Kind::ExternalCluster);
     all.extend(
         external_clusters.filter(|entry| old.get(&entry.id).is_none()).flat_map(admit_external_cluster),
@@ -155,6 +156,25 @@ fn admit_topic(old: &Fleet<'_>, entry: &Entry, cluster: &Cluster<'_>, totals: &m
         }
     }
     [of_topic.list, of_cluster.list].concat()
+}
+
+fn admit_listeners(old: &Fleet<'_>, entry: &Entry) -> Vec<Finding> {
+    let Some(AnyResource::KafkaCluster(cluster)) = &entry.resource else { return Vec::new() };
+    let old_spec = match old.get(&entry.id).and_then(|old| old.resource.as_ref()) {
+        Some(AnyResource::KafkaCluster(old)) => Some(&old.spec),
+        _ => None,
+    };
+
+    let mut violations = cluster.spec.new_listener_violations(old_spec);
+    let rests_on_placeholder = |path: &str| {
+        let listener = path.trim_end_matches("authentication");
+        ["type", "allowAnonymous"].iter().any(|field| entry.is_unresolved(&format!("{listener}{field}")))
+    };
+    violations.retain(|violation| !rests_on_placeholder(&violation.path));
+
+    let mut findings = Findings::new(entry);
+    findings.violations(Reason::InvalidSpec, violations);
+    findings.list
 }
 
 fn admit_external_cluster(entry: &Entry) -> Vec<Finding> {

@@ -26,8 +26,11 @@ type Clusters<'a> = Pair<&'a OwnCluster<'a>>;
 pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     let cluster = fleets.new.clusters[&lines.entry.id].resource;
     let spec = &cluster.spec;
-    let restore =
+    let mut restore =
         spec.restore.as_ref().map(|restore| format!("; {}", restore_effect(restore))).unwrap_or_default();
+    if has_backup_key(spec) && spec.restore.as_ref().is_some_and(|restore| !restore.takes_over()) {
+        restore += ", tests secretBackupKey, and has CAs and passwords of its own";
+    }
     lines.add(Reason::Created, "", format!("is created with {} node(s){restore}", cluster.node_count()));
 
     let Some(storage) = &spec.remote_storage else { return };
@@ -197,9 +200,16 @@ fn add_forecast(clusters: Clusters<'_>, forecast: &Forecast, lines: &mut Lines<'
             "spec.restore",
             "the drill takes its bucket over: the original can only read it",
         );
+        if has_backup_key(spec) {
+            let message = "the original's CAs and passwords replace those of the drill, whose clients need the new Secrets";
+            lines.add(Reason::CredentialsChanged, "", message);
+        }
     }
     if forecast.restarts_registry {
         lines.add(Reason::PodsRestart, "", format!("the pods of the schema registry restart{}", delay(spec)));
+    }
+    for narrowing in &forecast.narrowings {
+        lines.add(Reason::NetworkAccessChanged, "", format!("after an approval of status.plan, {narrowing}"));
     }
     for address in &forecast.addresses {
         lines.add(
@@ -208,6 +218,10 @@ fn add_forecast(clusters: Clusters<'_>, forecast: &Forecast, lines: &mut Lines<'
             format!("{address}: clients reconnect, and may need another bootstrap address"),
         );
     }
+}
+
+fn has_backup_key(spec: &KafkaClusterSpec) -> bool {
+    spec.remote_storage.as_ref().is_some_and(|storage| storage.secret_backup_key.is_some())
 }
 
 fn restart_cause(reason: &RestartReason) -> String {

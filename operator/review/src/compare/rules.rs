@@ -282,6 +282,7 @@ const CLUSTER: &[Rule] = &[
     rule(
         &[
             "listeners[].type",
+            "listeners[].allowAnonymous",
             "listeners[].networkPolicyPeers",
             "listeners[].service.loadBalancerSourceRanges",
             "schemaRegistry.networkPolicyPeers",
@@ -651,6 +652,13 @@ const TOPIC: &[Rule] = &[
 
 const USER: &[Rule] = &[
     rule(
+        &["deletionPolicy"],
+        Becomes("Retain"),
+        NotRevoked,
+        "a later removal of the resource revokes nothing",
+    ),
+    plain(&["deletionPolicy"]),
+    rule(
         &["authentication.type", "authentication.password", "authentication.serviceAccountName"],
         Always,
         CredentialsChanged,
@@ -670,7 +678,7 @@ const USER: &[Rule] = &[
         "authorization.acls",
         "authorization.type",
     ]),
-    plain(&["principalType", "quotas", "template", "userName"]),
+    plain(&["expectsPassword", "principalType", "quotas", "template", "userName"]),
 ];
 
 const GROUP: &[Rule] = &[

@@ -102,3 +102,29 @@ fn features_and_the_bucket() {
     let weekly = |count| old.set("main", "spec/config/ottla.remote.backup.keep.weekly", count);
     weekly("8").expect(&weekly("1"), &["data-loss …recovery points are deleted"]);
 }
+
+#[test]
+fn only_a_new_external_listener_needs_a_login_or_consent() {
+    let old = cluster();
+    let anonymous = old.set("main", "spec/listeners/1/authentication", "null");
+    let refusals = |old: &Repository, new: &Repository| {
+        let changes = old.plan(new).changes;
+        changes.iter().filter(|change| change.message.contains("confirm that with allowAnonymous")).count()
+    };
+
+    assert_eq!(refusals(&old, &anonymous), 1);
+    assert_eq!(refusals(&old.without("main"), &anonymous), 1);
+    assert_eq!(refusals(&anonymous, &anonymous.set("main", "spec/listeners/1/port", "9099")), 0);
+
+    let confirmed = anonymous.set("main", "spec/listeners/1/allowAnonymous", "true");
+    assert_eq!(refusals(&old, &confirmed), 0);
+    anonymous.expect(&confirmed, &["access …allowAnonymous"]);
+}
+
+#[test]
+fn a_narrower_network_policy_is_said_to_need_an_approval() {
+    let old = cluster();
+    let limited = old.set("main", "spec/listeners/0/networkPolicyPeers", "[{podSelector: {}}]");
+    old.expect(&limited, &["access …after an approval …admits only namespace shop", "access"]);
+    limited.expect(&old, &["access …networkPolicyPeers"]);
+}

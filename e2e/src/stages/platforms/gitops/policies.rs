@@ -131,7 +131,8 @@ fn policies(partitions_max: u32) -> String {
 fn cluster(policies: &str, max_users: u32) -> String {
     let spec = format!(
         "pools: [{{name: nodes, roles: [broker, controller], replicas: 3, storage: {{size: 1Gi}}}}], \
-         listeners: [{{name: internal, port: 9092, type: internal}}, {{name: external, port: 9094, type: nodeport}}], \
+         listeners: [{{name: internal, port: 9092, type: internal}}, \
+         {{name: external, port: 9094, type: nodeport, allowAnonymous: true}}], \
          topicPolicies: [{policies}], \
          userNamespaces: [{{namespace: {TENANT}, prefixes: [shop.], maxUsers: {max_users}, \
                             maxQuotas: {{producerByteRate: 123456}}}}]"

@@ -27,7 +27,7 @@ pub fn cluster_spec() -> Value {
         "pools": [{"name": "nodes", "roles": ["broker", "controller"], "replicas": 1, "storage": {"size": "1Gi"}}],
         "listeners": [
             {"name": "internal", "port": 9092, "type": "internal"},
-            {"name": "external", "port": 9094, "type": "nodeport"},
+            {"name": "external", "port": 9094, "type": "nodeport", "allowAnonymous": true},
         ],
         "config": {"num.partitions": 5},
     })

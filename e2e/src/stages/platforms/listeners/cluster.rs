@@ -16,7 +16,7 @@ pub fn manifest(replicas: u32, listener: &str, more: &str) -> String {
         "apiVersion: ottla.dev/v1alpha1\nkind: KafkaCluster\nmetadata: {{name: c}}\nspec:\n  \
          pools: [{{name: nodes, roles: [broker, controller], replicas: {replicas}, storage: {{size: 1Gi}}}}]\n  \
          listeners:\n  - {{name: internal, port: 9092, type: internal}}\n  \
-         - {{name: external, port: 9094, tls: true, {listener}}}\n  {more}\n"
+         - {{name: external, port: 9094, tls: true, allowAnonymous: true, {listener}}}\n  {more}\n"
     )
 }
 

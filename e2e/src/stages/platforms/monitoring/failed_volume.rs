@@ -17,7 +17,9 @@ kind: KafkaCluster
 metadata: {name: c}
 spec:
   pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi, volumes: 2}}]
-  listeners: [{name: internal, port: 9092, type: internal}, {name: external, port: 9094, type: nodeport}]
+  listeners:
+  - {name: internal, port: 9092, type: internal}
+  - {name: external, port: 9094, type: nodeport, allowAnonymous: true}
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic

@@ -37,7 +37,7 @@ pub fn cluster(minio: &Minio, brokers: u32, restore: Value) -> Value {
         "pools": pools[..brokers.min(2) as usize],
         "listeners": [
             {"name": "internal", "port": 9092, "type": "internal", "authentication": scram},
-            {"name": "external", "port": 9094, "type": "nodeport"},
+            {"name": "external", "port": 9094, "type": "nodeport", "allowAnonymous": true},
             {"name": "apps", "port": 9095, "type": "nodeport", "authentication": scram},
         ],
         "authorization": {"type": "simple", "enforce": false},

@@ -1,6 +1,7 @@
 //! How clients reach the listeners: Services, routes, Ingresses, the NetworkPolicy, and the advertised addresses.
 
 pub(in crate::cluster) mod addresses;
+pub(in crate::cluster) mod narrowing;
 mod openshift;
 pub(in crate::cluster) mod placement;
 pub(in crate::cluster) mod policy;

@@ -6,7 +6,8 @@ use api::{ClusterState, SchemaRegistry};
 use k8s_openapi::api::apps::v1::{Deployment, RollingUpdateDeployment};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::exposure::registry::{network_policy, service, workload};
+use super::exposure::narrowing;
+use super::exposure::registry::{service, workload};
 use crate::cluster::Facts;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::live::listeners::Files;
@@ -47,7 +48,7 @@ pub(super) fn desired(facts: &Facts) -> Vec<Object> {
     let cluster = &facts.cluster;
     let Some(registry) = cluster.spec.enabled_registry() else { return Vec::new() };
     let mut all = vec![service(facts, registry)];
-    all.extend(network_policy(facts, registry).map(Object::from));
+    all.extend(narrowing::registry_policy(facts, registry).map(Object::from));
     all.extend(workload(cluster).budget(UnreadyEviction::Always).map(Object::from));
     // Another owner's Service would get the passwords of the registry's users.
     if facts.own(&id(cluster, Kind::Service)).is_some() && awaited(facts).is_none() {

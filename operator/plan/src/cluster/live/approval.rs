@@ -6,6 +6,7 @@ use serde_json::json;
 use super::{restart_request, rollout, windows};
 use crate::cluster::names::APPROVED;
 use crate::cluster::{Facts, Problem};
+use crate::rules::grants::Grants;
 use crate::{FIELD_MANAGER_FLAG, Reason};
 
 /// Why the running cluster must not be changed now, if it must not.
@@ -19,20 +20,51 @@ pub(in crate::cluster) fn hold(facts: &Facts) -> Option<Problem> {
 
     let hash = hash(facts);
     let is_approved =
-        metadata.annotations.get(APPROVED).map_or_else(|| has_begun(facts), |value| *value == hash);
+        metadata.annotations.get(APPROVED).map_or_else(|| has_begun(facts), |value| covers(value, &hash));
     if spec.changes.mode == ChangesMode::Automatic || is_approved {
         let opening = windows::next_opening(&spec.changes.windows, &facts.now).ok()??;
         let message = format!("status.plan waits for the maintenance window that opens at {opening}");
         return Some(Problem::transient(Reason::WaitingForWindow, message));
     }
 
-    let namespace = metadata.namespace.as_deref().unwrap_or("default");
+    let message = format!("status.plan waits for approval: {}", command(facts, &hash));
+    Some(Problem::transient(Reason::WaitingForApproval, message))
+}
+
+/// Why the NetworkPolicy must not be narrowed now, if it must not. That needs an approval in every mode, because it cuts off
+/// clients that no manifest shows.
+pub(in crate::cluster) fn narrowing_hold(facts: &Facts) -> Option<Problem> {
+    let token = narrowing_hash(facts);
+    if facts.cluster.spec.paused || facts.cluster.metadata.annotations.get(APPROVED) == Some(&token) {
+        return hold(facts);
+    }
+
     let message = format!(
-        "status.plan waits for approval: kubectl annotate --overwrite -n {namespace} kafkaclusters.ottla.dev {} \
-         {FIELD_MANAGER_FLAG} {APPROVED}={hash}",
-        metadata.name
+        "status.plan narrows the NetworkPolicy, and waits for approval: check status.plan.clients, then run: {}",
+        command(facts, &token)
     );
     Some(Problem::transient(Reason::WaitingForApproval, message))
+}
+
+/// The approval token of a plan that narrows the NetworkPolicy: [`hash`], and a hash of the granted namespaces, which that
+/// leaves out. So an earlier approval of the same spec narrows nothing, and this one outlasts the narrowing.
+pub(in crate::cluster) fn narrowing_hash(facts: &Facts) -> String {
+    let granted = json!(Grants::from(&facts.cluster.spec).named_namespaces()).to_string();
+    format!("{}-{:08x}", hash(facts), crc32c::crc32c(granted.as_bytes()))
+}
+
+/// Whether a token, with or without a narrowing, approves the changes with this hash.
+fn covers(token: &str, hash: &str) -> bool {
+    token.split('-').next() == Some(hash)
+}
+
+fn command(facts: &Facts, token: &str) -> String {
+    let metadata = &facts.cluster.metadata;
+    let namespace = metadata.namespace.as_deref().unwrap_or("default");
+    format!(
+        "kubectl annotate --overwrite -n {namespace} kafkaclusters.ottla.dev {} {FIELD_MANAGER_FLAG} {APPROVED}={token}",
+        metadata.name
+    )
 }
 
 /// For `status.plan.approved`.
@@ -43,7 +75,11 @@ pub(in crate::cluster) fn is_under_way(facts: &Facts) -> bool {
 
 /// Whether the stored status says that this plan has begun. Flux may have removed its approval since.
 fn has_begun(facts: &Facts) -> bool {
-    facts.status.plan.as_ref().is_some_and(|plan| plan.approved == Some(true) && plan.hash == hash(facts))
+    facts
+        .status
+        .plan
+        .as_ref()
+        .is_some_and(|plan| plan.approved == Some(true) && covers(&plan.hash, &hash(facts)))
 }
 
 /// The approval token: a hash of the spec (without the fields that need no approval), the image and the restart

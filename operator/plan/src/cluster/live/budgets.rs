@@ -5,7 +5,7 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 
 use super::{pods, registry};
 use crate::cluster::{Concern, Facts, Problem};
-use crate::objects::object::ObjectExt;
+use crate::objects::object;
 use crate::{ObjectId, Reason};
 
 /// The problem of the first pod that another owner's PDB keeps from being evicted.
@@ -32,16 +32,5 @@ pub(in crate::cluster) fn conflict(facts: &Facts) -> Option<Problem> {
 /// An empty selector selects all pods, and a missing one none.
 fn selects(budget: &PodDisruptionBudget, pod: &Pod) -> bool {
     let Some(selector) = budget.spec.as_ref().and_then(|spec| spec.selector.as_ref()) else { return false };
-    selector.match_labels.iter().flatten().all(|(key, value)| pod.label(key) == Some(value))
-        && selector.match_expressions.iter().flatten().all(|term| {
-            let label = pod.label(&term.key);
-            let is_listed = term.values.iter().flatten().any(|value| label == Some(value));
-            match term.operator.as_str() {
-                "In" => is_listed,
-                "NotIn" => !is_listed,
-                "Exists" => label.is_some(),
-                "DoesNotExist" => label.is_none(),
-                _ => false,
-            }
-        })
+    object::selects(selector, &pod.metadata.labels.clone().unwrap_or_default())
 }

@@ -162,11 +162,15 @@ pub(in crate::cluster) struct Finding {
 }
 
 impl Finding {
-    pub(super) fn new(holds: impl Into<Option<bool>>, reason: Reason, message: impl Into<String>) -> Self {
+    pub(in crate::cluster) fn new(
+        holds: impl Into<Option<bool>>,
+        reason: Reason,
+        message: impl Into<String>,
+    ) -> Self {
         Self { holds: holds.into(), reason, message: message.into() }
     }
 
-    pub(super) fn condition(
+    pub(in crate::cluster) fn condition(
         &self,
         kind: &str,
         previous: &[Condition],
@@ -414,6 +418,7 @@ pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a
             | BROKERS_HEALTHY
             | REMOTE_STORAGE_READY
             | BACKUP_READY
+            | super::secret_backup::BACKUP_KEY_VERIFIED
             | super::secret_backup::SECRETS_BACKED_UP => {
                 now.status == "False" && was.is_none_or(|was| was.reason != now.reason)
             }

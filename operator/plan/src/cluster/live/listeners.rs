@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::{NodeAddress, Secret};
 use render::ListenerFile;
 use serde_json::json;
 
+use super::network_policy::Connections;
 use crate::cluster::Facts;
 use crate::cluster::names::RENEW_CERTIFICATES;
 use crate::objects::object::ObjectExt;
@@ -26,6 +27,8 @@ pub struct Exposure {
     pub missing_kinds: BTreeSet<Kind>,
     /// The addresses of the Kubernetes nodes in [`nodes_with_addresses`], if they could be read.
     pub node_addresses: BTreeMap<String, Vec<NodeAddress>>,
+    /// The connected clients; `None` unless a narrower NetworkPolicy waits and a broker is ready.
+    pub connections: Option<Connections>,
 }
 
 /// The content of the Secret that broker pods mount.

@@ -2,12 +2,12 @@
 
 use api::{PlanStatus, RestartStatus};
 
-use super::Progress;
+use super::{Progress, network};
 use crate::cluster::build::Held;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::compare::Plan;
 use crate::cluster::decide::features;
-use crate::cluster::live::approval::{hash, is_under_way};
+use crate::cluster::live::approval::{hash, is_under_way, narrowing_hash};
 use crate::cluster::live::point_requests::{WAIT_MAX, needs_last_point};
 use crate::cluster::{Facts, RestartReason};
 use crate::objects::object::Patch;
@@ -22,7 +22,7 @@ pub(in crate::cluster) fn plan_status(facts: &Facts, plan: &Plan, progress: &Pro
     let features = features::changes(facts).into_iter().map(|change| change.to_string());
     let expansions =
         progress.expansions.iter().filter_map(volume).map(|text| text + " before replicas are copied to it");
-    let without_restart: Vec<String> = plan
+    let mut without_restart: Vec<String> = plan
         .held
         .iter()
         .flat_map(|held| without_restart(facts, held))
@@ -31,19 +31,26 @@ pub(in crate::cluster) fn plan_status(facts: &Facts, plan: &Plan, progress: &Pro
         .collect();
 
     let moves = progress.moves.clone();
-    if restarts.is_empty() && without_restart.is_empty() && moves.is_none() {
+    let has_other_changes = !restarts.is_empty() || !without_restart.is_empty() || moves.is_some();
+    if !has_other_changes && plan.narrowings.is_empty() {
         return None;
+    }
+
+    let mut clients = client_impact(facts, plan, progress);
+    for narrowing in &plan.narrowings {
+        without_restart.push(narrowing.describe(facts));
+        clients.extend(network::client_impact(facts, narrowing));
     }
 
     let unavailable = if restarts.is_empty() { Vec::new() } else { progress.unavailable.clone() };
     Some(PlanStatus {
-        hash: hash(facts),
-        approved: is_under_way(facts).then_some(true),
+        hash: if plan.narrowings.is_empty() { hash(facts) } else { narrowing_hash(facts) },
+        approved: (has_other_changes && is_under_way(facts)).then_some(true),
         restarts,
         without_restart,
         moves,
         unavailable,
-        clients: client_impact(facts, plan, progress),
+        clients,
     })
 }
 

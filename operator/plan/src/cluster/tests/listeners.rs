@@ -260,7 +260,7 @@ fn peers_close_a_port_to_others_and_the_switch_deletes_the_policy() {
     let mut world = running(&format!("type: internal, {peers}"), grant);
     let rules = world.get(Kind::NetworkPolicy, "demo")["spec"]["ingress"].take();
     let open: Vec<&Value> = rules[0]["ports"].as_array().unwrap().iter().map(|port| &port["port"]).collect();
-    assert_eq!(json!(open), json!([9092, 9404, 9405]));
+    assert_eq!(json!(open), json!([9404, 9405]));
 
     let namespaces =
         json!([{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["ns", "dr"]}]);
@@ -280,15 +280,16 @@ fn peers_close_a_port_to_others_and_the_switch_deletes_the_policy() {
 
 #[test]
 fn metrics_peers_close_the_metrics_ports_to_all_but_the_nodes_and_the_operator() {
-    let mut world = running("type: internal", "");
+    let open = "type: internal, allowAnonymous: true";
+    let mut world = running(open, "");
     let internal = world.get(Kind::NetworkPolicy, "demo")["spec"]["ingress"][1]["from"].take();
     let ports = |ports: [u16; 2]| json!(ports.map(|port| json!({"port": port, "protocol": "TCP"})));
     for peers in [json!([]), json!([{"podSelector": {"matchLabels": {"app": "prometheus"}}}])] {
-        world.facts.cluster = cluster("type: internal", &format!("networkPolicy: {{metricsPeers: {peers}}}"));
+        world.facts.cluster = cluster(open, &format!("networkPolicy: {{metricsPeers: {peers}}}"));
         assert_eq!(restarts(&world.settle()), [""; 0]);
         let rules = world.get(Kind::NetworkPolicy, "demo")["spec"]["ingress"].take();
         let from = [&peers, &internal].map(|peers| peers.as_array().unwrap().clone()).concat();
-        assert_eq!(rules[0], json!({"ports": ports([9094, 9092])}));
+        assert_eq!(rules[0], json!({"ports": [{"port": 9094, "protocol": "TCP"}]}));
         assert_eq!(rules[2], json!({"from": from, "ports": ports([9404, 9405])}));
     }
 
@@ -298,6 +299,7 @@ fn metrics_peers_close_the_metrics_ports_to_all_but_the_nodes_and_the_operator()
     }
 
     world.settle();
+    world.approve_plan();
     let rules = world.get(Kind::NetworkPolicy, "demo")["spec"]["ingress"].take();
     assert!(rules.as_array().unwrap().iter().all(|rule| rule["from"][0].is_object()), "{rules}");
 }

@@ -229,11 +229,13 @@ fn network_policies_admit_it_to_the_brokers_and_only_their_clients_to_it() {
     assert_eq!(ports, [9091, 9093]);
 
     let rules = |world: &World| world.get(Kind::NetworkPolicy, NAME)["spec"]["ingress"].take();
-    assert!(rules(&world)[0]["from"].is_null(), "listener plain is open to all");
+    let from_plain = json!({"podSelector": {}});
+    assert!(list(&rules(&world)[0], "/from").contains(&from_plain), "listener plain admits its namespace");
     let spec = &mut world.facts.cluster.spec;
     spec.listeners.truncate(1);
     spec.network_policy = serde_json::from_value(json!({"metricsPeers": []})).unwrap();
     world.settle();
+    world.approve_plan();
 
     let shop = json!({"podSelector": {"matchLabels": {"app": "shop"}}});
     let own_namespace = json!([{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["ns"]}]);

@@ -166,6 +166,7 @@ fn a_listeners_peers_include_every_workload() {
         serde_json::from_value(json!([{"podSelector": {"matchLabels": {"app": "shop"}}}])).unwrap();
     let port = listener.port;
     namespace.cluster.settle();
+    namespace.cluster.approve_plan();
 
     let policy = namespace.cluster.get(Kind::NetworkPolicy, "demo");
     let rules = policy["spec"]["ingress"].as_array().unwrap();

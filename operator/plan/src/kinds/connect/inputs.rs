@@ -97,7 +97,7 @@ impl ManagedConnect {
         named
     }
 
-    /// The name of the workers' listener, if it has `networkPolicyPeers` to which the operator does not add them.
+    /// The name of the workers' listener, if its NetworkPolicy admits only some clients, and the operator does not add them.
     pub fn closed_listener(&self, cluster: &ClusterFacts, grants: &Grants) -> Option<String> {
         if self.spec.user.is_some() || grants.workloads.is_switched_off(Kind::NetworkPolicy) {
             return None;
@@ -108,7 +108,12 @@ impl ManagedConnect {
         let admitted =
             Guard::for_connect(listener, &listeners)?.connect_namespaces(self.cluster_namespace(), grants)?;
 
-        let is_closed = listener.network_policy_peers.is_some() && !admitted.contains(&self.namespace);
+        let is_limited = if listener.admits_only_granted_namespaces() {
+            !grants.named_namespaces().contains(self.namespace.as_str())
+        } else {
+            listener.network_policy_peers.is_some()
+        };
+        let is_closed = is_limited && !admitted.contains(&self.namespace);
         is_closed.then(|| listener.name.clone())
     }
 

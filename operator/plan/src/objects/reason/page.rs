@@ -28,6 +28,8 @@ responds, enough in-sync replicas and disk space. An outage is reported after 10
 recent, complete and not known to be damaged, and the verification is not overdue. It does not affect `Ready`. |
 | `SecretsBackedUp` | clusters | Present with `secretBackupKey`, except in a drill; `True` while the bucket has the \
 current CAs, refused certificates and generated credentials. It does not affect `Ready`. |
+| `BackupKeyVerified` | clusters | Present in a drill with `secretBackupKey`; `True` while the key decrypts the \
+original's secrets. |
 | `Restored` | clusters | Present with a restore, unless `ifBackupExists` has restored nothing; `True` once it is complete. Its message says what the restore lacks, and \
 whose retention is held. |
 | `RetentionHeld` | topics | Present while a restore \
@@ -39,6 +41,8 @@ whose retention is held. |
 brokers' Secret has the API server's present keys. |
 | `ServiceAccountsRestricted` | clusters | Present with a listener for ServiceAccounts once its ACLs are known; `True` \
 when they are enforced and none allows anything to `User:*`. |
+| `AnonymousAccessRestricted` | clusters | Present with a listener without a login; `True` when the NetworkPolicy \
+admits only some clients to each. Its message names them. It does not affect `Ready`. |
 | `ClientZonesReady` | clusters | Present with `rack.clientZones` or `bucketTransport`, unless the cluster is stopped; \
 `True` when the brokers have the subnets that follow from the present Nodes. It does not affect `Ready`. |
 | `KeytabsComplete` | clusters | Present with a Kerberos listener; `True` when its keytab has a key for \

@@ -10,10 +10,12 @@ use k8s_openapi::api::networking::v1::{
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use render::Address;
 
-use super::{addresses, policy, routes, spelling};
+use super::policy::{self, ClientPort};
+use super::{addresses, routes, spelling};
 use crate::Kind;
 use crate::cluster::Facts;
 use crate::cluster::build::{extra_metadata, services};
+use crate::cluster::live::network_policy::Admitted;
 use crate::cluster::live::pods;
 use crate::cluster::live::registry::{Security, active_pods, deployment, id, selector};
 use crate::cluster::names::{Names, labels};
@@ -114,31 +116,52 @@ pub(super) fn ingress(facts: &Facts) -> Option<Object> {
     Some(routes::ingress_object(meta_with(cluster, settings.labels, annotations), spec).into())
 }
 
-/// Opens the API to the registry's clients, the operator and Connect's workers, and the metrics port as the nodes' are
-/// opened. `None` if the cluster's policy is switched off.
-pub(in crate::cluster) fn network_policy(facts: &Facts, registry: &SchemaRegistry) -> Option<NetworkPolicy> {
+/// The port of the API, which admits the registry's clients, the operator and Connect's workers.
+pub(super) fn client_port(facts: &Facts, registry: &SchemaRegistry) -> ClientPort {
     let cluster = &facts.cluster;
-    let settings = cluster.spec.network_policy.as_ref();
-    let of_listeners: Option<Vec<_>> =
-        cluster.spec.listeners.iter().map(|listener| listener.network_policy_peers.clone()).collect();
-    let of_listeners =
-        of_listeners.filter(|_| !(registry.is_exposed() && may_expose(facts))).map(|all| all.concat());
-
-    // A registry may have no logins, so a pod's label alone must not admit it.
-    let operator = NetworkPolicyPeer {
-        namespace_selector: Some(match_labels(string_map([(
-            "kubernetes.io/metadata.name",
-            facts.operator_namespace.as_str(),
-        )]))),
-        pod_selector: Some(policy::named("ottla-operator")),
-        ip_block: None,
+    let listeners = &cluster.spec.listeners;
+    let clients = match &registry.network_policy_peers {
+        Some(peers) => Some(peers.iter().map(policy::peer).collect()),
+        None if registry.is_exposed() && may_expose(facts) => None,
+        None => {
+            let all: Option<Vec<_>> = listeners.iter().map(|it| policy::clients(facts, it)).collect();
+            all.map(|all| all.concat())
+        }
     };
 
-    let guard = if cluster.spec.requires_logins() { Guard::Login } else { Guard::Open };
+    let has_login = cluster.spec.requires_logins();
+    let guard = if has_login { Guard::Login } else { Guard::Open };
     let connect = connect_workers(guard, Names(cluster).namespace(), &Grants::from(&cluster.spec));
-    let clients = registry.network_policy_peers.as_ref().or(of_listeners.as_ref());
-    let clients: Option<Vec<_>> =
-        clients.map(|peers| peers.iter().map(policy::peer).chain([operator, connect]).collect());
+    let own = [policy::beside_operator(facts, policy::OPERATOR), connect];
+    let admitted = clients.map_or(Admitted::All, |clients: Vec<NetworkPolicyPeer>| {
+        let mut peers = Vec::new();
+        for peer in clients.into_iter().chain(own) {
+            if !peers.contains(&peer) {
+                peers.push(peer);
+            }
+        }
+        Admitted::Only(peers)
+    });
+
+    ClientPort {
+        policy: id(cluster, Kind::NetworkPolicy),
+        number: SchemaRegistry::PORT,
+        listener: None,
+        admitted,
+        is_default: registry.network_policy_peers.is_none()
+            && listeners.iter().any(api::Listener::admits_only_granted_namespaces),
+        has_login,
+        served: deployed(facts).map(|security| security.authentication.is_some()).collect(),
+    }
+}
+
+/// Opens the API as `port` says, and the metrics port as the nodes' are opened. `None` if the cluster's policy is switched off.
+pub(super) fn network_policy(cluster: &KafkaCluster, port: ClientPort) -> Option<NetworkPolicy> {
+    let settings = cluster.spec.network_policy.as_ref();
+    let clients = match port.admitted {
+        Admitted::All => None,
+        Admitted::Only(peers) => Some(peers),
+    };
     let metrics = settings
         .and_then(|settings| Some(settings.metrics_peers.as_ref()?.iter().map(policy::peer).collect()));
     let rules = [(SchemaRegistry::PORT, clients), (HTTP_PORT, metrics)];
