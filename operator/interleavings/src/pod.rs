@@ -11,18 +11,18 @@ use futures::FutureExt;
 use model::NodeId;
 use node::{Node, NodeConfig};
 use render::{
-    Address, CertificateFiles, LocalFacts, NodeRole, NodeSpec, Placement, UNKNOWN_CLUSTER_ID, VolumeContents,
-    VolumeReport,
+    Address, CertificateFiles, LocalFacts, NodeRole, NodeSpec, Placement, TokenKey, UNKNOWN_CLUSTER_ID,
+    VolumeContents, VolumeReport,
 };
 use serde_json::{Value, json};
 use server::config::Settings;
 use sim::SimEnv;
 use storage::{ControllerEndpoint, Format, InitialController, InitialControllers};
 
-use crate::call::{POD, Verb};
+use crate::call::{POD, SECRET, Verb};
 use crate::harness::{self, Harness};
 use crate::histories::scale;
-use crate::object::{is_terminating, name, number, text};
+use crate::object::{is_terminating, name, number, secret_value, text};
 
 /// An image that cannot be pulled.
 pub const BROKEN_IMAGE: &str = "ottla:broken";
@@ -57,7 +57,8 @@ pub async fn run(harness: Arc<Harness>, object: Arc<Value>, log_dirs: Vec<String
     let address = agent.net().listen("", 0).await.and_then(|any| any.local_addr()).expect("a free port").ip();
     let log_dirs: Vec<&str> = log_dirs.iter().map(String::as_str).collect();
     let rack = if spec.rack.is_some() { rack(&harness, name(&object)).await } else { None };
-    let mut config = configure(name(&object), &spec, &placement, &log_dirs, rack);
+    let token_key = token_key(&harness, &spec);
+    let mut config = configure(name(&object), &spec, &placement, &log_dirs, rack, token_key);
     if let Some((remote, desired)) = config.remote.as_mut().zip(spec.remote.as_ref()) {
         remote.bucket = Arc::new(harness.store(&desired.storage.url));
         scale::shorten_intervals(remote);
@@ -113,16 +114,24 @@ async fn rack(harness: &Harness, name: &str) -> Option<String> {
     }
 }
 
+/// The key that the pod's volume would have. A pod that outlives its cluster's Secrets gets any, and is about to be deleted.
+fn token_key(harness: &Harness, spec: &NodeSpec) -> Option<TokenKey> {
+    let secret = harness.get(SECRET, &format!("{}-delegation-tokens", spec.cluster_name));
+    let key = secret.and_then(|secret| secret_value(&secret, TokenKey::FILE));
+    TokenKey::parse(key.as_deref().unwrap_or("the key of a deleted cluster").as_bytes())
+}
+
 fn configure(
     name: &str,
     spec: &NodeSpec,
     placement: &Placement,
     log_dirs: &[&str],
     rack: Option<String>,
+    token_key: Option<TokenKey>,
 ) -> NodeConfig {
     let certificates = CertificateFiles::from_dir("/certificates");
     let pod = render::Pod { name, host_ip: Ipv4Addr::LOCALHOST.into(), log_dirs, certificates };
-    let facts = LocalFacts { rack, ..placement.local_facts(&pod).expect("a valid placement") };
+    let facts = LocalFacts { rack, token_key, ..placement.local_facts(&pod).expect("a valid placement") };
     let text = render::server_properties(spec, &facts).expect("a valid spec");
     let properties = server::properties::parse(text.as_bytes()).expect("properties");
     let config = Settings::from_properties(&properties).expect("a valid broker configuration").node;

@@ -19,7 +19,7 @@ const LIMIT: Duration = Duration::from_secs(24 * 3600);
 /// The last lines of `--examples` name those that have failed.
 const EXAMPLE_LINES_MAX: usize = 20;
 /// What the seeds must have done at least once. Otherwise a rule of the ledger has had nothing to judge.
-const REQUIRED_COUNTS: [&str; 19] = [
+const REQUIRED_COUNTS: [&str; 20] = [
     "losses judged",
     "records behind the group",
     "logins",
@@ -38,6 +38,7 @@ const REQUIRED_COUNTS: [&str; 19] = [
     "consumers that followed a switch",
     "removed tombstones",
     "logins at any moment",
+    "logins with a leak",
     "settled histories",
 ];
 

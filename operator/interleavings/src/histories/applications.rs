@@ -64,6 +64,9 @@ impl Applications {
         harness.env.spawn("producers", all.clone().produce(setup.backfills));
         harness.env.spawn("group", all.clone().consume());
         harness.env.spawn("intruder", all.clone().try_removed_passwords());
+        if setup.themes.is_empty() || setup.themes.contains(&Theme::Users) {
+            harness.env.spawn("intruder with leaks", all.clone().try_cured_leaks());
+        }
 
         // Only a switch makes these differ from the others, and each request costs time.
         let has_standby = setup.themes.contains(&Theme::Links);

@@ -46,6 +46,8 @@ pub enum Symptom {
     RevokedAccessReturns,
     /// 4: a password still works long after it was removed or replaced.
     NotRevoked,
+    /// 4: a drill has the main cluster's CAs, or hands out a password that works there.
+    DrillHasProductionSecrets,
     /// 5: a user is `Ready`, but cannot log in, or has other permissions.
     ReadyUserDiffers,
     /// 5: a topic or its cluster is `Ready`, but the topic cannot be read or written.
@@ -99,8 +101,6 @@ pub enum Circumstance {
     Rebuilt,
     /// The main cluster's resource was created again on its volumes.
     ClusterRecreated,
-    /// The user's resource was removed while the cluster had none, and the cluster has returned on its volumes.
-    RemovedWithoutCluster,
     /// A drill has taken the bucket over, and the main cluster has taken it back.
     TakenBack,
     /// The bucket has got another owner, by a rebuild, a recreation or a takeover.

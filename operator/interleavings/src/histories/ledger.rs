@@ -36,7 +36,7 @@ mod view;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-pub use access::{AccessView, DeclaredUser, Login};
+pub use access::{AccessView, DeclaredUser, Leak, Login};
 pub use handover::FailoverPromise;
 pub use points::{Choice, ListedPoint, PointView};
 pub use records::{GROUP, Outcome, Record, RecordId, RecordKey, TransactionId};

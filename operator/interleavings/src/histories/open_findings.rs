@@ -29,15 +29,6 @@ pub struct Cause {
 /// The first entry that matches is a finding's cause.
 pub const OPEN: &[Cause] = &[
     Cause {
-        name: "user-deleted-without-cluster",
-        fault: "a user that is removed while its cluster has no resource keeps its access when the cluster returns",
-        symptoms: &[Symptom::NotRevoked],
-        circumstances: &[Circumstance::RemovedWithoutCluster],
-        mentions: "",
-        ends_history: false,
-        example: examples::user_deleted_without_cluster,
-    },
-    Cause {
         name: "restored-topic-makes-group-skip",
         fault: "a topic that returns under its own name lacks its groups' offsets, unless an option names them",
         symptoms: &[Symptom::GroupLosesOffset],
@@ -125,6 +116,7 @@ pub const FIXED: &[Fixed] = &[
     ("all-pruned-and-reverted", examples::all_pruned_and_reverted),
     ("deleted-topic-loses-last-records", examples::deleted_topic_loses_last_records),
     ("claims-deleted-then-restart", examples::claims_deleted_then_restart),
+    ("user-deleted-without-cluster", examples::user_deleted_without_cluster),
 ];
 
 /// The open cause of a finding, if it has one.

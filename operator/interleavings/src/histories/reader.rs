@@ -11,7 +11,7 @@ use model::{ErrorCode, Offset, PartitionIndex, TopicPartition, Uuid};
 use security::scram::ScramMechanism;
 use sim::SimEnv;
 
-use super::ledger::{ClusterView, GROUP, Key, PartitionView, Place, RecordId, TopicView};
+use super::ledger::{ClusterView, GROUP, Key, Leak, PartitionView, Place, RecordId, TopicView};
 use super::manifests::SCRAM_PORT;
 use super::site::Site;
 use crate::harness::{self, Harness};
@@ -199,19 +199,8 @@ pub async fn try_login(
     password: &str,
     topics: &BTreeSet<String>,
 ) -> Result<Option<BTreeSet<String>>, ClientError> {
-    let mut config = ClientConfig {
-        bootstrap: harness.broker_addresses(Site::Main.name(), SCRAM_PORT),
-        deadline: Duration::from_secs(5),
-        ..ClientConfig::default()
-    };
-    let (user, password) = (user.to_owned(), password.into());
-    config.connection.sasl = Some(Sasl::Scram { mechanism: ScramMechanism::Sha512, user, password });
-    let client = Client::new(harness.env.clone(), config)?;
-
-    match client.any_broker().await {
-        Err(ClientError::Authentication { .. }) => return Ok(None),
-        connection => drop(connection?),
-    }
+    let login = Leak { user: user.to_owned(), token_id: None, secret: password.to_owned() };
+    let Some(client) = log_in(harness, Site::Main, &login).await? else { return Ok(None) };
 
     let mut readable = BTreeSet::new();
     for topic in topics {
@@ -229,6 +218,43 @@ pub async fn try_login(
         }
     }
     Ok(Some(readable))
+}
+
+/// Whether a password or a token logs in to a cluster.
+pub async fn try_leak(harness: &Harness, site: Site, leak: &Leak) -> Result<bool, ClientError> {
+    Ok(log_in(harness, site, leak).await?.is_some())
+}
+
+/// Creates a delegation token in the main cluster with a password.
+pub async fn create_token(harness: &Harness, password: &Leak) -> Result<Leak, ClientError> {
+    let client = log_in(harness, Site::Main, password).await?;
+    let client = client.ok_or_else(|| ClientError::NotAvailable(format!("{password} is refused")))?;
+    let token = client.create_delegation_token(None, &[], None).await?;
+
+    // The broker learns of the token a moment after the controller.
+    harness.world.sleep(Duration::from_secs(1)).await;
+    Ok(Leak { user: password.user.clone(), token_id: Some(token.id), secret: token.hmac.expose().to_owned() })
+}
+
+/// `None` if the login is refused.
+async fn log_in(harness: &Harness, site: Site, login: &Leak) -> Result<Option<Client<SimEnv>>, ClientError> {
+    let mut config = ClientConfig {
+        bootstrap: harness.broker_addresses(site.name(), SCRAM_PORT),
+        deadline: Duration::from_secs(5),
+        ..ClientConfig::default()
+    };
+    let mechanism = ScramMechanism::Sha512;
+    let secret = login.secret.as_str().into();
+    config.connection.sasl = Some(match login.token_id.clone() {
+        Some(token_id) => Sasl::DelegationToken { mechanism, token_id, hmac: secret },
+        None => Sasl::Scram { mechanism, user: login.user.clone(), password: secret },
+    });
+    let client = Client::new(harness.env.clone(), config)?;
+
+    match client.any_broker().await {
+        Err(ClientError::Authentication { .. }) => Ok(None),
+        connection => connection.map(|_| Some(client)),
+    }
 }
 
 /// The topics that one broker lets a user without ACLs read: as a member of `group`, and outside it.

@@ -104,6 +104,13 @@ pub enum Action {
         topic: &'static str,
     },
 
+    /// Removes a user whose password has leaked, and may add it again before the absence ends.
+    CureLeak {
+        user: &'static str,
+        absence: Absence,
+        returns: bool,
+    },
+
     Pin(&'static str),
     Unpin(&'static str),
     /// Restores a topic under another name, with the command line.
@@ -188,8 +195,26 @@ pub enum Accident {
     PruneAll,
 }
 
+/// What is away while a user is removed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Absence {
+    Nothing,
+    /// The resource's finalizer, so the operator gets no chance to delete the user.
+    Finalizer,
+    /// The cluster has `state: Stopped`.
+    Stopped,
+    /// The cluster has no resource, and returns on its volumes.
+    Pruned,
+    /// The cluster is lost, and is built again from this state of the backup.
+    Lost(Pick),
+    /// The store fails every request. The cluster may be lost before that ends.
+    Store {
+        loses_cluster: bool,
+    },
+}
+
 /// Which state of the backup a step asks for.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pick {
     Latest,
     Pin(&'static str),

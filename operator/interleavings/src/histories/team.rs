@@ -10,7 +10,9 @@ mod backups;
 mod commits;
 mod consent;
 mod disasters;
+mod drill_credentials;
 mod drills;
+mod leaks;
 mod links;
 mod remedies;
 mod requests;
@@ -160,6 +162,8 @@ impl Team {
             Action::DeleteRecords(topic) => self.delete_records(topic).await,
             Action::DeleteTopic(topic) => self.delete_topic(topic).await,
             Action::GrantRead { user, topic } => self.grant_read(user, topic).await,
+
+            Action::CureLeak { user, absence, returns } => self.cure_leak(user, *absence, *returns).await,
 
             Action::Pin(pin) => self.pin(pin).await,
             Action::Unpin(pin) => self.unpin(pin).await,

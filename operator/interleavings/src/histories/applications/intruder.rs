@@ -1,4 +1,4 @@
-//! A client that has the passwords of removed users, and tries them at any moment: also while the cluster starts, is
+//! A client that has the passwords and tokens of removed users, and tries them at any moment: also while the cluster starts, is
 //! restored, or is not `Ready`. The audits try passwords only between two steps.
 
 use std::collections::BTreeSet;
@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use super::Applications;
 use crate::histories::reader;
+use crate::histories::site::Site;
 
 /// The pause after a login that has reached a broker, which then hashes the password thousands of times.
 const ANSWERED_PAUSE_MS: Range<u64> = 5000..20_000;
@@ -29,6 +30,27 @@ impl Applications {
                     self.ledger.lock().judge_removed_password(&user, &password, readable.is_some())
                 }
                 Err(_) => pause = UNANSWERED_PAUSE_MS,
+            }
+        }
+    }
+
+    /// Tries the leaks that are cured at the main cluster, and at a drill.
+    pub(super) async fn try_cured_leaks(self) {
+        let mut pause = ANSWERED_PAUSE_MS;
+        loop {
+            self.harness.pause(pause).await;
+            pause = UNANSWERED_PAUSE_MS;
+            let cured = self.ledger.lock().cured_leaks();
+            if cured.is_empty() {
+                continue;
+            }
+
+            let leak = self.harness.choose(&cured);
+            let has_drill = !self.harness.broker_addresses(Site::Drill.name(), 0).is_empty();
+            let site = if has_drill && self.harness.one_in(2) { Site::Drill } else { Site::Main };
+            if let Ok(is_accepted) = reader::try_leak(&self.harness, site, &leak).await {
+                self.ledger.lock().judge_leak(&leak, is_accepted);
+                pause = ANSWERED_PAUSE_MS;
             }
         }
     }

@@ -4,9 +4,10 @@
 //! removed DENY or authorization that is no longer enforced, needs an `access` line in the plan.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use super::{Ledger, Millis};
-use crate::histories::finding::{Circumstance, Finding, Symptom};
+use crate::histories::finding::Symptom;
 use crate::histories::site::USER_GROUP;
 
 /// The result of every known password, and what Kubernetes has for the users.
@@ -37,6 +38,22 @@ pub struct DeclaredUser {
     pub is_ready: bool,
 }
 
+/// A password or a delegation token that the intruder has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Leak {
+    pub user: String,
+    /// `None` for a password.
+    pub token_id: Option<String>,
+    pub secret: String,
+}
+
+impl fmt::Display for Leak {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kind = if self.token_id.is_some() { "token" } else { "password" };
+        write!(f, "the leaked {kind} of {}", self.user)
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Access {
     /// The users and topics for which reading was stated or announced, and not revoked since.
@@ -49,8 +66,8 @@ pub(super) struct Access {
     refused: BTreeSet<String>,
     /// The passwords whose users have had no resource at the last audit, each with its user.
     removed: BTreeMap<String, String>,
-    /// The users that were removed while the cluster had no resource.
-    removed_without_cluster: BTreeSet<String>,
+    /// The leaks whose users have been removed. They stay here if the user returns.
+    cured: Vec<Leak>,
 }
 
 impl Ledger {
@@ -59,9 +76,22 @@ impl Ledger {
         self.access.permitted.insert((user.to_owned(), topic.to_owned()));
     }
 
-    /// A user's resource is removed while its cluster has none. That excuses nothing, and only names a cause.
-    pub fn note_removal_without_cluster(&mut self, user: &str) {
-        self.access.removed_without_cluster.insert(user.to_owned());
+    /// The user of these leaks has been removed from Git. They must never log in again, to any cluster.
+    pub fn revoke_leaks(&mut self, leaks: &[Leak]) {
+        self.access.cured.extend_from_slice(leaks);
+    }
+
+    pub fn cured_leaks(&self) -> Vec<Leak> {
+        self.access.cured.clone()
+    }
+
+    /// Rule 4, for a leak that is cured.
+    pub fn judge_leak(&mut self, leak: &Leak, is_accepted: bool) {
+        self.count("logins with a leak", 1);
+        if is_accepted && self.access.cured.contains(leak) {
+            self.access.cured.retain(|cured| cured != leak);
+            self.report(Symptom::NotRevoked, format!("{leak} logs in after its user was removed"));
+        }
     }
 
     /// A user's resource is gone, so the operator has finished with it. From now on none of its passwords may work.
@@ -83,11 +113,7 @@ impl Ledger {
     pub fn judge_removed_password(&mut self, user: &str, password: &str, is_accepted: bool) {
         self.count("logins at any moment", 1);
         if is_accepted && self.access.removed.remove(password).is_some() {
-            self.report_for_user(
-                user,
-                Symptom::NotRevoked,
-                format!("a password of the removed user {user} logs in"),
-            );
+            self.report(Symptom::NotRevoked, format!("a password of the removed user {user} logs in"));
         }
     }
 
@@ -130,14 +156,6 @@ impl Ledger {
         }
     }
 
-    fn report_for_user(&mut self, user: &str, symptom: Symptom, message: String) {
-        let mut circumstances = self.circumstances.clone();
-        if self.access.removed_without_cluster.contains(user) {
-            circumstances.insert(Circumstance::RemovedWithoutCluster);
-        }
-        self.findings.push(Finding { symptom, circumstances, message });
-    }
-
     fn check_permissions(&mut self, view: &AccessView, login: &Login) {
         let Some(readable) = &login.readable else { return };
         let user = &login.user;
@@ -170,7 +188,7 @@ impl Ledger {
         let still_works = (is_replaced && readable.is_some())
             .then(|| format!("a password of {user} has worked although it was removed or replaced"));
         if let Some(message) = self.lasting_doubt(now, Symptom::NotRevoked, password, still_works) {
-            self.report_for_user(user, Symptom::NotRevoked, message);
+            self.report(Symptom::NotRevoked, message);
         }
 
         let expected = declared.filter(|it| it.is_ready && is_current).map(|it| &it.readable & &view.topics);

@@ -9,7 +9,9 @@ use model::zones::TRANSPORT_KEY;
 use serde_json::{Value, json};
 use sim::Rng;
 
-use super::{Accident, Action, CLOCK_ERROR, DRAWN_COUNT, Habit, History, PINS, Pick, Setup, Step, Theme};
+use super::{
+    Absence, Accident, Action, CLOCK_ERROR, DRAWN_COUNT, Habit, History, PINS, Pick, Setup, Step, Theme,
+};
 use crate::histories::ledger::{Key, Millis, SECOND};
 use crate::histories::manifests::{self, Resource};
 use crate::histories::scale::{LONG_RETENTION, RETENTIONS, SHORT_RETENTION, UNLIMITED};
@@ -77,6 +79,11 @@ const KINDS: &[Kind] = &[
         accident: draw.choose(&[Accident::Prune(Resource::Cluster(Site::Main)), Accident::PruneAll]),
         after: draw.revert_delay(),
         meanwhile: Some(draw.user()),
+    }),
+    (Theme::Users, 2, |draw| Action::CureLeak {
+        user: draw.choose(&USERS),
+        absence: draw.absence(),
+        returns: draw.rng.one_in(2),
     }),
     (Theme::Users, 1, |draw| Action::GrantRead { user: draw.choose(&USERS), topic: draw.topic() }),
     (Theme::Users, 1, |draw| {
@@ -253,6 +260,12 @@ impl Draw {
 
     fn user(&mut self) -> Resource {
         Resource::User(self.choose(&PRINCIPALS))
+    }
+
+    fn absence(&mut self) -> Absence {
+        let lost = Absence::Lost(self.pick());
+        let store = Absence::Store { loses_cluster: self.rng.one_in(2) };
+        self.choose(&[Absence::Nothing, Absence::Finalizer, Absence::Stopped, Absence::Pruned, lost, store])
     }
 
     fn any_resource(&mut self) -> Resource {

@@ -51,11 +51,6 @@ impl Team {
 
         if let Some(resource) = meanwhile {
             self.merge_unreviewed(self.git.without(resource)).await;
-            if let Resource::User(user) = resource
-                && prunes_main
-            {
-                self.ledger().note_removal_without_cluster(user);
-            }
             self.keep_syncing(SYNC_INTERVAL).await;
         }
 

@@ -1,5 +1,6 @@
 //! Scripted steps after which the statuses are checked in detail, which the ledger does not do.
 
+mod leaks;
 mod rebuilds;
 
 use serde_json::json;
