@@ -73,7 +73,7 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("ottla.restore.topics", "use spec.restore.topics"),
     ("ottla.restore.exclude.topics", "use spec.restore.excludeTopics"),
     ("ottla.restore.brokers", "use spec.pools[].replicas"),
-    ("ottla.restore.suspend.users", "remove it"),
+    ("ottla.cluster.started.ms", "remove it"),
     ("ottla.remote.backup.at.shutdown", "remove it"),
 ];
 

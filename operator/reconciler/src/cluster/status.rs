@@ -8,6 +8,7 @@ use env::Env;
 use kube::api::Patch;
 use plan::Reason;
 use plan::cluster::{Certificates, Concern, Restart, were_all_nodes_ready};
+use plan::kinds::unmanaged;
 use plan::kinds::users::ClusterFacts;
 use plan::rules::grants::Grants;
 use serde_json::json;
@@ -160,6 +161,13 @@ pub(super) async fn write_status<E: Env>(
             warning.message
         );
         context.events.warning(&resource.object, &kafka_clusters(), &warning.reason, &warning.message).await;
+    }
+
+    let unmanaged = status.unmanaged.iter();
+    for (reason, message) in
+        unmanaged.flat_map(|after| unmanaged::new_warnings(before.unmanaged.as_ref(), after))
+    {
+        context.events.warning(&resource.object, &kafka_clusters(), reason.as_str(), &message).await;
     }
 
     let ready = |status: &KafkaClusterStatus| {

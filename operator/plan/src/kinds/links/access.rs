@@ -114,6 +114,8 @@ impl ManagedLink {
                 renewal_days: None,
                 service_account_name: None,
             }),
+            expects_password: None,
+            deletion_policy: None,
             authorization: has_acls.then(|| UserAuthorization {
                 kind: UserAuthorizationType::Simple,
                 acls: self.rights(side, grant, stored),

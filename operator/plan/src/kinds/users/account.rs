@@ -166,7 +166,7 @@ pub(super) fn acls(rules: &[&AclRule], principal: &Principal) -> BTreeSet<Acl> {
     rules.iter().flat_map(|rule| rule.operations.iter().map(move |operation| acl(rule, *operation))).collect()
 }
 
-/// Brokers compare hosts as text, and write IPv6 addresses uncompressed, as Java does.
+/// Apache Kafka before 4.4.1 compares hosts as text, and writes IPv6 addresses uncompressed, as Java does.
 fn java_host(host: &str) -> String {
     match host.parse() {
         Ok(IpAddr::V6(address)) => address.segments().map(|segment| format!("{segment:x}")).join(":"),
