@@ -217,7 +217,10 @@ pub(crate) async fn apply(
     for (id, record) in &obsolete {
         others.remove(&removed_user(id, record, context.namespace).owner_key());
     }
-    suspend_unclaimed(context, &others, &owning, note).await?;
+    suspend_unclaimed(context, &others, &owning, &mut note).await?;
+    if context.is_restored {
+        report_undeclared(context, &owning, note).await?;
+    }
     Ok(ready)
 }
 
@@ -269,6 +272,25 @@ async fn suspend_unclaimed(
 
     let refusals = client.describe_resource_owners(claims::REFUSED_PREFIX).await?;
     Ok(client.alter_resource_owners(&claims::expired_refusals(&refusals, now(client))).await?)
+}
+
+/// Names the restored users that are in force without a resource. A point may not say which of them had one.
+async fn report_undeclared(
+    context: &Context<'_>,
+    users: &[ManagedUser],
+    mut note: impl FnMut(String),
+) -> Result<(), UpError> {
+    let stored = accounts::stored_access(context.client).await?;
+    let counted = plan::kinds::unmanaged::users(&stored, context.grants.recovery.started_ms, users.iter());
+    let mut names = counted.users.unwrap_or_default().names;
+    names.retain(|name| !stored.suspended.contains(name));
+    if !names.is_empty() {
+        let names = names.join(", ");
+        note(format!(
+            "warning: these users are not in the file, and have their access of the recovery point: {names}"
+        ));
+    }
+    Ok(())
 }
 
 async fn record(client: &Client<Machine>, change: Option<ClaimChange>) -> Result<(), UpError> {

@@ -97,11 +97,15 @@ impl Kind for Users {
 
     async fn count_unmanaged<E: Env>(
         client: &client::Client<E>,
-        _grants: &Grants,
+        grants: &Grants,
         resources: &[Arc<Resource>],
     ) -> Result<api::UnmanagedStatus, ClientError> {
         let stored = accounts::stored_access(client).await?;
-        Ok(plan::kinds::unmanaged::users(&stored, resources.iter().map(|resource| &resource.object)))
+        Ok(plan::kinds::unmanaged::users(
+            &stored,
+            grants.recovery.started_ms,
+            resources.iter().map(|resource| &resource.object),
+        ))
     }
 
     async fn record_owners<E: Env>(

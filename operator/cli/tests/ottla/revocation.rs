@@ -70,7 +70,8 @@ fn keep_token(home: &Home, up: &Up, login: Login, file: &str) {
 fn a_removed_user_stays_out_when_it_is_added_again_and_after_a_restore() {
     let home = Home::new();
     let [password, certificate, released] = [("password", 0), ("certificate", 1), ("released", 0)];
-    let [password_token, certificate_token] = [("password-token", 0), ("certificate-token", 0)];
+    let [password_token, certificate_token, released_token] =
+        [("password-token", 0), ("certificate-token", 0), ("released-token", 0)];
     let leaked = [("app", user("scram-sha-512", "Delete")), ("scanner", user("tls", "Delete"))];
 
     declare(&home, &[leaked[0].clone(), leaked[1].clone(), ("legacy", user("scram-sha-512", "Retain"))]);
@@ -84,6 +85,7 @@ fn a_removed_user_stays_out_when_it_is_added_again_and_after_a_restore() {
         &format!("ottla backups create --pin before --command-config {}", up.text("/adminProperties")),
         "",
     );
+    keep_token(&home, &up, released, released_token.0);
     assert!([password_token, certificate_token].iter().all(|token| is_accepted(&home, &up, *token)));
     up.stop();
 
@@ -96,7 +98,13 @@ fn a_removed_user_stays_out_when_it_is_added_again_and_after_a_restore() {
     for login in [password, certificate, password_token, certificate_token] {
         assert!(!is_accepted(&home, &up, login), "{login:?}");
     }
-    assert!(is_accepted(&home, &up, released));
+    assert!(is_accepted(&home, &up, released) && is_accepted(&home, &up, released_token));
+    up.stop();
+
+    // A released user that returns gets a new password.
+    declare(&home, &[("legacy", user("scram-sha-512", "Retain"))]);
+    let up = home.start(home.command(UP));
+    assert!(!is_accepted(&home, &up, released) && !is_accepted(&home, &up, released_token));
     up.stop();
 
     declare(&home, &[]);

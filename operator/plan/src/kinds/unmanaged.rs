@@ -37,8 +37,12 @@ pub fn topics<'a>(
     UnmanagedStatus { topics: Some(NamedCount::of(names)), ..UnmanagedStatus::default() }
 }
 
-/// Counts the users and ACLs that no resource declares.
-pub fn users<'a>(stored: &StoredAccess, resources: impl Iterator<Item = &'a ManagedUser>) -> UnmanagedStatus {
+/// Counts the users and ACLs that no resource declares, in a cluster that last started from nothing at `started_ms`.
+pub fn users<'a>(
+    stored: &StoredAccess,
+    started_ms: i64,
+    resources: impl Iterator<Item = &'a ManagedUser>,
+) -> UnmanagedStatus {
     let mut declares_acls = BTreeMap::<String, bool>::new();
     for user in resources {
         *declares_acls.entry(user.principal_name()).or_default() |= user.spec.authorization.is_some();
@@ -53,8 +57,10 @@ pub fn users<'a>(stored: &StoredAccess, resources: impl Iterator<Item = &'a Mana
     let has_access = |name: &str| {
         (stored.with_password.contains(name) || with_allow.contains(name)) && !stored.suspended.contains(name)
     };
+    // The brokers put off the logins of an unconfirmed claim until it is suspended.
     let is_unreleased = |name: &str| match stored.owners.get(&format!("{USER_PREFIX}{name}")) {
-        Some(entry) => Claim::parse(entry).is_some_and(|claim| claim.end != Some(ClaimEnd::Released)),
+        Some(entry) => Claim::parse(entry)
+            .is_some_and(|claim| claim.end != Some(ClaimEnd::Released) && !claim.is_unconfirmed(started_ms)),
         None => stored.with_resource_password.contains(name),
     };
     let unclaimed = NamedCount::of(users.iter().filter(|name| has_access(name) && is_unreleased(name)));

@@ -246,7 +246,7 @@ impl<E: Env> Shared<'_, E> {
 
         // A new principal is recorded before it gets any access, so that no recovery point has one without the other.
         let is_new = !before.object.is_owner() && inheritance.owner(&before.object.owner_key()).is_none();
-        if is_new && let Err(error) = self.confirm(&resource, &plan.claim, Revocation::Nothing).await {
+        if is_new && let Err(error) = self.confirm(&resource, &plan.claim, plan.revocation).await {
             return Ok(kafka_failed(self.batch, resource, &error));
         }
 
@@ -277,7 +277,9 @@ impl<E: Env> Shared<'_, E> {
         let record = plan.record(version.as_deref());
         let is_recorded =
             is_new || before.object.is_ready() && plan.claim.managed == before.object.status.managed;
-        if (!is_recorded || plan.revocation != Revocation::Nothing)
+        // Until now, the former password of an existing user could create further tokens.
+        let ends_tokens = plan.revocation != Revocation::Nothing && (!is_new || before.object.spec.adopt);
+        if (!is_recorded || ends_tokens)
             && let Err(error) = self.confirm(&resource, &record, plan.revocation).await
         {
             return Ok(kafka_failed(self.batch, resource, &error));

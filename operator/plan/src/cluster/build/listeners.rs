@@ -95,7 +95,8 @@ pub fn certificate_step(facts: &Facts) -> CertificateStep {
 
     let mut objects = Vec::from_iter(objects.into_iter().map(|object| owned(facts, object)));
 
-    // A cluster that returns on its volumes must still be trusted by its clients, and accept their certificates.
+    // A cluster that returns on its volumes must still be trusted by its clients, and accept their certificates and
+    // tokens.
     for role in CaRole::ALL.into_iter().filter(|role| role.is_needed(&facts.cluster)) {
         match ca_secrets(facts, role, now, &stored, &mut step.problems) {
             Ok(secrets) => objects.extend(secrets.into_iter().map(|secret| kept_with_volumes(facts, secret))),
@@ -105,7 +106,7 @@ pub fn certificate_step(facts: &Facts) -> CertificateStep {
 
     if let Some(id) = token_key::id(facts) {
         match token_key::desired(facts, &id, &stored) {
-            Ok(secret) => objects.push(owned(facts, secret)),
+            Ok(secret) => objects.push(kept_with_volumes(facts, secret)),
             Err(problem) => step.problems.push(problem),
         }
     }

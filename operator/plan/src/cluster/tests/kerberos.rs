@@ -7,6 +7,7 @@ use render::TokenKey;
 use super::security::{SCRAM, cluster};
 use super::*;
 use crate::objects::kerberos::test_keytab;
+use crate::objects::object::ObjectExt;
 
 const KERBEROS: &str = "authentication: {type: kerberos, realm: CORP, keytab: {secretName: keys}}";
 const TOKENS: &str = "delegationTokens: {}";
@@ -171,4 +172,13 @@ fn the_token_key_is_not_replaced_under_running_nodes() {
         restart(&mut world);
     }
     assert_eq!(world.health(), "True Ready -");
+}
+
+#[test]
+fn the_token_key_stays_as_long_as_the_volumes() {
+    let mut world = running(cluster(SCRAM, TOKENS));
+    world.after_minutes(0);
+
+    let secret = &world.facts.objects[&ObjectId::new(Kind::Secret, TOKEN_SECRET)];
+    assert!(secret.owners().iter().any(|owner| owner.kind == "PersistentVolumeClaim"));
 }

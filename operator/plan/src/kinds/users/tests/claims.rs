@@ -100,16 +100,17 @@ fn only_a_principal_without_a_claim_is_suspended() {
 fn a_user_that_is_unclaimed_at_the_upgrade_is_only_reported() {
     let world = World::started(SCRAM);
     let entry = r#"{"cluster":"cluster","name":"old","parts":["credentials"]}"#;
-    let owners = Stored::from([("user/old".to_owned(), entry.to_owned())]);
+    let mut owners = Stored::from([("user/old".to_owned(), entry.to_owned())]);
     assert_eq!(world.revocations(&owners, &[]), []);
 
+    owners.insert("user/put-off".to_owned(), r#"{"parts":["credentials"],"confirmedFor":10}"#.to_owned());
     let stored = crate::kinds::unmanaged::StoredAccess {
-        with_password: ["app", "by-hand", "forgotten", "old"].map(str::to_owned).into(),
+        with_password: ["app", "by-hand", "forgotten", "old", "put-off"].map(str::to_owned).into(),
         with_resource_password: ["app", "forgotten", "old"].map(str::to_owned).into(),
         owners,
         ..Default::default()
     };
-    let counted = crate::kinds::unmanaged::users(&stored, [&world.user].into_iter());
+    let counted = crate::kinds::unmanaged::users(&stored, 20, [&world.user].into_iter());
     assert_eq!(counted.unclaimed_users.clone().unwrap().names, ["forgotten", "old"]);
 
     let warnings = crate::kinds::unmanaged::new_warnings(None, &counted);
@@ -156,6 +157,19 @@ fn a_new_password_ends_the_tokens_even_if_the_operator_is_killed() {
         world.reconcile();
         assert_eq!(world.plan().unwrap().revocation, Revocation::Nothing, "{steps}");
     }
+}
+
+#[test]
+fn the_first_credentials_of_a_resource_end_the_tokens_of_that_name() {
+    let mut adopted = World::new(user("kafka", "app", &format!("{SCRAM}, adopt: true")));
+    adopted.account.credentials.insert(security::scram::ScramMechanism::Sha512, 4096);
+    let [with_password, with_certificate, with_acls] =
+        [SCRAM, TLS, &acls("")].map(|spec| World::new(user("kafka", "app", spec)));
+
+    for world in [adopted, with_password, with_certificate] {
+        assert_eq!(world.plan().unwrap().revocation, Revocation::Tokens, "{:?}", world.user.spec);
+    }
+    assert_eq!(with_acls.plan().unwrap().revocation, Revocation::Nothing, "its login is another's");
 }
 
 #[test]
