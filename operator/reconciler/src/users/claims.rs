@@ -163,7 +163,7 @@ async fn compare_external<E: Env>(
             Fate::Revoke => {
                 let principal = user.principal();
                 accounts::revoke(client, &principal, &user.parts).await?;
-                tracing::warn!(
+                tracing::info!(
                     cluster = cluster.name,
                     namespace = cluster.namespace,
                     %principal,
