@@ -33,7 +33,7 @@ pub struct Claim {
     pub has_certificate: bool,
     /// The start of the cluster for which the claim was last confirmed, in milliseconds since 1970.
     confirmed_for: Option<i64>,
-    /// `None` for as long as a resource is believed to claim the principal.
+    /// `None` until a deletion or a comparison with the resources has ended the claim.
     pub end: Option<ClaimEnd>,
 }
 

@@ -20,7 +20,7 @@ const ENTRIES_PER_REQUEST_MAX: usize = 2_000;
 pub enum Standing {
     /// It has.
     InForce,
-    /// A restore has brought it back, and it has no effect until a request states it again.
+    /// No resource claims its user, and it has no effect until a request states it again.
     Suspended,
 }
 

@@ -237,7 +237,7 @@ impl ManagedUser {
         let was_interrupted = password.is_some() && is_versioned && self.status.secret_version.is_none();
         let replaces_password = had_password && (has_other_password || was_interrupted);
         let is_unproven_heir = inherited.is_some() && !is_restored;
-        // An adopted or released user has tokens of other credentials, and so may one whose name was deleted by hand.
+        // An adopted or released user has tokens of other credentials, and so may the name of one that was deleted.
         let has_other_certificate =
             certificate(secret.as_ref()).is_some_and(|issued| certificate(facts.secret) != Some(issued));
         let issues_credentials = !self.is_owner() && (has_other_password || has_other_certificate);
